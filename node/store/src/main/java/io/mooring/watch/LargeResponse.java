@@ -105,7 +105,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
   }
 
   private Part read(MvccEngine engine, Snapshot snapshot) {
-    List<byte[]> events = new ArrayList<>();
+    List<SharedEvent> events = new ArrayList<>();
     int bytes = 0;
     int sub = nextSub;
     try (ChangeCursor changes =
@@ -117,21 +117,21 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
       while (sub <= share.lastSub && changes.next()) {
         byte[] key = HistoryReader.copy(changes.key());
         if (watcher.spec().range().contains(key) && watcher.wants(changes.tombstone())) {
-          byte[] encoded =
+          SharedEvent event =
               new SharedEvent(
-                      share.revision, HistoryReader.event(snapshot, changes, key, share.prevKv))
-                  .encoded(share.prevKv);
-          if (bytes > 0 && (long) bytes + encoded.length >= partBytes) {
+                  share.revision, HistoryReader.event(snapshot, changes, key, share.prevKv));
+          int eventBytes = event.encodedBytes(share.prevKv);
+          if (bytes > 0 && (long) bytes + eventBytes >= partBytes) {
             break;
           }
-          events.add(encoded);
-          bytes += encoded.length;
+          events.add(event);
+          bytes += eventBytes;
         }
         sub = changes.modSub() + 1;
       }
     }
     WireBuffer joined = new WireBuffer(bytes);
-    events.forEach(event -> joined.bytes(event, 0, event.length));
+    events.forEach(event -> event.writeTo(joined, share.prevKv));
     return new Part(joined, sub, snapshot.state().compactRevision());
   }
 

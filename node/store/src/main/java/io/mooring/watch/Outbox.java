@@ -75,7 +75,7 @@ final class Outbox {
     boolean prevKv = watcher.spec().prevKv();
     long bytes = 0;
     for (int i = 0; i < count; i++) {
-      bytes += events.get(i).encoded(prevKv).length;
+      bytes += events.get(i).encodedBytes(prevKv);
     }
     if (!stream.admits(bytes)) {
       return false;
@@ -110,10 +110,10 @@ final class Outbox {
     int eventBytesLimit = fragmentEventBytes(responses.headBytes(headerRevision, watcher.id()));
     int first = 0;
     while (first < events.size()) {
-      int bytes = events.get(first).encoded(prevKv).length;
+      int bytes = events.get(first).encodedBytes(prevKv);
       int end = first + 1;
       while (end < events.size()) {
-        int more = events.get(end).encoded(prevKv).length;
+        int more = events.get(end).encodedBytes(prevKv);
         if ((long) bytes + more >= eventBytesLimit) {
           break;
         }

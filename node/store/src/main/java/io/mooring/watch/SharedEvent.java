@@ -1,13 +1,15 @@
 package io.mooring.watch;
 
+import io.mooring.api.etcdserverpb.WatchResponse;
+import io.mooring.api.mvccpb.Event;
+import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.apply.ChangeEvent;
 import io.mooring.base.WireBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event for the watchers of one hub. It is encoded when the first watcher needs it, and all
- * others share the bytes. They are a complete element of {@code WatchResponse.events}, so a
- * response is its head followed by such elements:
+ * An event for the watchers of one hub. Its key-values are already encoded, and are copied straight
+ * into each response, as an element of {@code WatchResponse.events}:
  *
  * <pre>
  *   | 5a | length | 08 01 (a delete) | 12 | length | KeyValue | 1a | length | previous KeyValue |
@@ -15,17 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class SharedEvent {
 
-  private static final int EVENTS_TAG = 0x5a;
-  private static final int TYPE_TAG = 0x08;
-  private static final int KV_TAG = 0x12;
-  private static final int PREV_KV_TAG = 0x1a;
-  private static final int KEY_TAG = 0x0a;
-  private static final int MOD_REVISION_TAG = 0x18;
-
   private final long revision;
   private final ChangeEvent change;
-  private byte @Nullable [] plain;
-  private byte @Nullable [] withPrevKv;
 
   SharedEvent(long revision, ChangeEvent change) {
     this.revision = revision;
@@ -40,22 +33,25 @@ final class SharedEvent {
     return change;
   }
 
-  /** Returns the encoded element. The array is shared and must not be changed. */
-  byte[] encoded(boolean prevKv) {
+  /** Appends the encoded element. */
+  void writeTo(WireBuffer to, boolean prevKv) {
     byte[] previous = prevKv ? change.prevKv() : null;
+    int kvBytes = kvBytes();
+    to.delimited(WatchResponse.EVENTS_FIELD_NUMBER, eventBytes(kvBytes, previous));
+    if (change.delete()) {
+      to.int64Field(Event.TYPE_FIELD_NUMBER, Event.EventType.DELETE_VALUE);
+      to.delimited(Event.KV_FIELD_NUMBER, kvBytes);
+      to.bytesField(KeyValue.KEY_FIELD_NUMBER, change.key());
+      to.int64Field(KeyValue.MOD_REVISION_FIELD_NUMBER, revision);
+    } else {
+      to.bytesField(Event.KV_FIELD_NUMBER, change.kv());
+    }
     if (previous != null) {
-      if (withPrevKv == null) {
-        withPrevKv = encode(previous);
-      }
-      return withPrevKv;
+      to.bytesField(Event.PREV_KV_FIELD_NUMBER, previous);
     }
-    if (plain == null) {
-      plain = encode(null);
-    }
-    return plain;
   }
 
-  /** Returns the size of {@link #encoded}, without encoding anything. */
+  /** Returns the number of bytes that {@link #writeTo} appends. */
   int encodedBytes(boolean prevKv) {
     return fieldBytes(eventBytes(kvBytes(), prevKv ? change.prevKv() : null));
   }
@@ -72,39 +68,7 @@ final class SharedEvent {
         + (previous == null ? 0 : fieldBytes(previous.length));
   }
 
-  private byte[] encode(byte @Nullable [] previous) {
-    byte[] key = change.key();
-    int kvBytes = kvBytes();
-    int eventBytes = eventBytes(kvBytes, previous);
-    byte[] to = new byte[fieldBytes(eventBytes)];
-    int at = WireBuffer.putVarint(to, put(to, 0, EVENTS_TAG), eventBytes);
-    if (change.delete()) {
-      at = put(to, put(to, at, TYPE_TAG), 1);
-    }
-    at = WireBuffer.putVarint(to, put(to, at, KV_TAG), kvBytes);
-    if (change.delete()) {
-      at = bytes(to, WireBuffer.putVarint(to, put(to, at, KEY_TAG), key.length), key);
-      at = WireBuffer.putVarint(to, put(to, at, MOD_REVISION_TAG), revision);
-    } else {
-      at = bytes(to, at, change.kv());
-    }
-    if (previous != null) {
-      bytes(to, WireBuffer.putVarint(to, put(to, at, PREV_KV_TAG), previous.length), previous);
-    }
-    return to;
-  }
-
   private static int fieldBytes(int length) {
     return 1 + WireBuffer.varintSize(length) + length;
-  }
-
-  private static int put(byte[] to, int at, int value) {
-    to[at] = (byte) value;
-    return at + 1;
-  }
-
-  private static int bytes(byte[] to, int at, byte[] from) {
-    System.arraycopy(from, 0, to, at, from.length);
-    return at + from.length;
   }
 }

@@ -100,8 +100,7 @@ public final class WatchResponses {
     to.boolField(FRAGMENT, moreFragments);
     List<SharedEvent> events = watcher.pending();
     for (int i = first; i < end; i++) {
-      byte[] encoded = events.get(i).encoded(watcher.spec().prevKv());
-      to.bytes(encoded, 0, encoded.length);
+      events.get(i).writeTo(to, watcher.spec().prevKv());
     }
     return to;
   }

@@ -447,7 +447,7 @@ enum Mutant {
         writeFragments(watcher, headerRevision);
       } else if (count > 1) {
         for (int i = 0; i < count; i++) {
-          int one = watcher.pending().get(i).encoded(watcher.spec().prevKv()).length;
+          int one = watcher.pending().get(i).encodedBytes(watcher.spec().prevKv());
           stream.write(responses.events(headerRevision, watcher, i, i + 1, one, i + 1 < count));
         }
       """),
