@@ -1,5 +1,8 @@
 package io.mooring.api.storage;
 
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
 /**
  * A cursor over changes in revision order. For a tombstone, only the key and the revision are
  * meaningful.
@@ -16,5 +19,20 @@ public interface ChangeCursor extends VersionCursor {
    */
   default long replacedBytes() {
     return -1;
+  }
+
+  /**
+   * The payload that the key had at the main revision before this change, or null if it did not
+   * exist. The array never changes. By default the key is looked up; an engine whose changes link
+   * to their predecessors can skip that.
+   *
+   * @param reader the reader that opened this cursor; the earlier revision must be readable
+   */
+  default byte @Nullable [] previousPayload(VersionReader reader) {
+    ByteBuffer borrowed = key();
+    byte[] key = new byte[borrowed.remaining()];
+    borrowed.get(borrowed.position(), key);
+    Version previous = reader.get(key, modRevision() - 1, true);
+    return previous == null ? null : previous.payload();
   }
 }

@@ -5,6 +5,7 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.VersionReader;
 import java.nio.ByteBuffer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cursor over changes that fails rather than skip a lost one. Above the compact revision, each
@@ -120,6 +121,11 @@ public final class CompleteChanges implements ChangeCursor {
   @Override
   public ByteBuffer payload() {
     return changes.payload();
+  }
+
+  @Override
+  public byte @Nullable [] previousPayload(VersionReader reader) {
+    return changes.previousPayload(reader);
   }
 
   @Override

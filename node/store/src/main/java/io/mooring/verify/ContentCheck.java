@@ -168,8 +168,10 @@ final class ContentCheck {
         pass(key);
         int bytes = key.length;
         if (step == Step.VERSION) {
-          sink.accept(key, at);
+          // Until the payload is read, an engine may infer an old version's numbers from its
+          // successor.
           bytes += at.payload().remaining();
+          sink.accept(key, at);
         }
         if (fillsSlice(bytes)) {
           return false;

@@ -5,7 +5,6 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
-import io.mooring.api.storage.Version;
 import io.mooring.apply.ChangeEvent;
 import io.mooring.apply.RevisionEvents;
 import io.mooring.base.Check;
@@ -147,12 +146,8 @@ final class HistoryReader {
    * @param prevKv whether to read the previous value, which must be readable
    */
   static ChangeEvent event(Snapshot snapshot, ChangeCursor change, byte[] key, boolean prevKv) {
-    byte[] previous = null;
     boolean creation = !change.tombstone() && change.createRevision() == change.modRevision();
-    if (prevKv && !creation) {
-      Version version = snapshot.get(key, change.modRevision() - 1, true);
-      previous = version == null ? null : version.payload();
-    }
+    byte[] previous = prevKv && !creation ? change.previousPayload(snapshot) : null;
     return change.tombstone()
         ? ChangeEvent.delete(key, previous, prevKv)
         : ChangeEvent.put(key, copy(change.payload()), previous, prevKv);

@@ -7,6 +7,7 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeRequest.SortOrder;
 import io.mooring.api.etcdserverpb.RangeRequest.SortTarget;
 import io.mooring.api.storage.Version;
+import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.base.Check;
 import java.nio.ByteBuffer;
@@ -188,6 +189,18 @@ public record RangeQuery(
     // etcd applies the limit before an implied sort, but after an explicit one or a filter.
     boolean implied = order == SortOrder.NONE && filter == Filter.NONE;
     return implied && limit > 0 ? Plan.WINDOW : Plan.SORT;
+  }
+
+  /**
+   * Encodes a cursor's version for {@link #keysOnly}. An old lease can cost a read of the store.
+   */
+  byte[] encodedKeyOnly(VersionCursor at) {
+    return KeyValueCodec.encodeKeyOnly(
+        RangeScan.bytes(at.key()),
+        at.createRevision(),
+        at.modRevision(),
+        at.version(),
+        leaseShown ? at.leaseId() : 0);
   }
 
   /** Returns the bytes of a version in the reply. */

@@ -164,7 +164,7 @@ public final class RangeScan implements AutoCloseable {
       return false;
     }
     emitted++;
-    deliver(query.keysOnly() ? ByteBuffer.wrap(query.encoded(version(at, false))) : at.payload());
+    deliver(query.keysOnly() ? ByteBuffer.wrap(query.encodedKeyOnly(at)) : at.payload());
     return true;
   }
 

@@ -4,6 +4,8 @@ import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.TableCursor;
+import io.mooring.api.storage.Version;
+import io.mooring.api.storage.VersionReader;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.tree.TreeCursor;
 import java.nio.ByteBuffer;
@@ -19,7 +21,7 @@ abstract class ReadCursor implements ChangeCursor {
 
   final StoreReads reads;
   final VersionSlot slot = new VersionSlot();
-  private final OrderedEngine engine;
+  final OrderedEngine engine;
   private boolean closed;
 
   ReadCursor(OrderedEngine engine, StoreReads reads) {
@@ -96,32 +98,29 @@ abstract class ReadCursor implements ChangeCursor {
   }
 
   @Override
-  public final long modRevision() {
+  public long modRevision() {
     return slot.main;
   }
 
   @Override
-  public final int modSub() {
+  public int modSub() {
     return slot.sub;
   }
 
   @Override
-  public final long version() {
+  public long version() {
     return slot.version;
   }
 
   @Override
-  public final long leaseId() {
+  public long leaseId() {
     return slot.leaseId;
   }
 
   @Override
-  public final ByteBuffer payload() {
-    if (closed) {
-      throw engine.closedException();
-    }
+  public ByteBuffer payload() {
     try {
-      reads.view();
+      checkOpen();
       if (slot.reference) {
         reads.fetchPayload(slot);
         slot.detach(reads.codec); // the caller may keep it during other reads of the snapshot
@@ -130,6 +129,14 @@ abstract class ReadCursor implements ChangeCursor {
     } catch (EngineException e) {
       throw engine.reportFault(e);
     }
+  }
+
+  /** Throws once the cursor or its snapshot is closed. */
+  final void checkOpen() {
+    if (closed) {
+      throw engine.closedException();
+    }
+    reads.view();
   }
 
   @Override
@@ -145,6 +152,10 @@ abstract class ReadCursor implements ChangeCursor {
    * dead}. {@code dead} is needed only when it has tombstones above the revision, which may hide
    * older versions. The overlay wins over the store, because it is at least as new in what these
    * reads may see.
+   *
+   * <p>If a key was updated after the revision, its old version is read from the history only on
+   * demand. The newest version already shows that the key existed, and its links usually give the
+   * old version's numbers, which is all that counts and keys-only ranges need.
    */
   static final class Versions extends ReadCursor {
 
@@ -161,6 +172,9 @@ abstract class ReadCursor implements ChangeCursor {
 
     private @Nullable ByteBuffer storedKey;
     private byte @Nullable [] heapKey;
+
+    /** Whether the slot holds a later update of the cursor's version, with decoded links. */
+    private boolean unresolved;
 
     Versions(
         OrderedEngine engine,
@@ -195,11 +209,71 @@ abstract class ReadCursor implements ChangeCursor {
       return showVersion() ? Step.VERSION : Step.ABSENT;
     }
 
-    /** Moves the slot back to the cursor's revision; returns whether the key existed then. */
+    /** Returns whether the key in the slot existed at the cursor's revision. */
     private boolean showVersion() {
       if (slot.main <= atRevision) {
         return !slot.tombstone();
       }
+      if (slot.version > 1 && slot.createRevision <= atRevision) {
+        RecordCodec.decodeLinks(slot);
+        unresolved = slot.previousMain != 0;
+        return unresolved;
+      }
+      return resolve();
+    }
+
+    @Override
+    public long modRevision() {
+      return isPredecessor() ? slot.previousMain : slot.main;
+    }
+
+    @Override
+    public int modSub() {
+      return isPredecessor() ? slot.previousSub : slot.sub;
+    }
+
+    @Override
+    public long version() {
+      return isPredecessor() ? slot.version - 1 : slot.version;
+    }
+
+    @Override
+    public long leaseId() {
+      resolveOnDemand();
+      return slot.leaseId;
+    }
+
+    @Override
+    public ByteBuffer payload() {
+      resolveOnDemand();
+      return super.payload();
+    }
+
+    /** Whether the cursor's version directly precedes the slot's; if not, the slot now holds it. */
+    private boolean isPredecessor() {
+      if (unresolved && slot.previousMain > atRevision) {
+        resolveOnDemand();
+      }
+      return unresolved;
+    }
+
+    private void resolveOnDemand() {
+      if (!unresolved) {
+        return;
+      }
+      try {
+        checkOpen();
+        if (!resolve()) {
+          throw reads.codec.damaged("at or before revision " + atRevision + " is missing", null);
+        }
+        unresolved = false;
+      } catch (EngineException e) {
+        throw engine.reportFault(e);
+      }
+    }
+
+    /** Moves the slot back to the cursor's revision; returns whether the key existed then. */
+    private boolean resolve() {
       if (!reads.resolve(keyBytes(), atRevision, slot)) {
         return false;
       }
@@ -210,6 +284,7 @@ abstract class ReadCursor implements ChangeCursor {
 
     /** Puts the newest change of the next key into the slot. */
     private boolean showNextKey() {
+      unresolved = false;
       StoredRows stored = lowestStored();
       Row row = overlayRow;
       if (row == null) {
@@ -329,6 +404,17 @@ abstract class ReadCursor implements ChangeCursor {
     @Override
     public long replacedBytes() {
       return slot.version == 1 ? 0 : slot.links().previousBytes;
+    }
+
+    @Override
+    public byte @Nullable [] previousPayload(VersionReader reader) {
+      try {
+        checkOpen();
+        Version previous = reads.before(VersionSlot.bytesOf(currentKey()), slot);
+        return previous == null ? null : previous.payload();
+      } catch (EngineException e) {
+        throw engine.reportFault(e);
+      }
     }
 
     private void showStored(StoredRows walk) {

@@ -125,6 +125,16 @@ abstract class StoreReads implements VersionReader {
     return version;
   }
 
+  /** The version of a key at the main revision before one of its changes. Keeps that slot. */
+  final @Nullable Version before(byte[] key, VersionSlot change) {
+    long atRevision = readable(change.main - 1);
+    found.main = change.main;
+    found.version = change.version;
+    found.takeLinks(change.links());
+    found.linksPending = false;
+    return foundVersion(key, atRevision, true);
+  }
+
   private @Nullable Version foundVersion(byte[] key, long atRevision, boolean withPayload) {
     return resolve(key, atRevision, found)
         ? found.toVersion(key.clone(), withPayload, codec)

@@ -7,10 +7,12 @@ import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.tck.ReferenceModel;
 import io.mooring.api.storage.tck.TckStore;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.ObjLongConsumer;
@@ -28,6 +30,7 @@ class ReadCostTest {
 
   private final Thread reader = Thread.currentThread();
   private int calls;
+  private int gets;
 
   @Test
   void anOldVersionOfAHotKey() {
@@ -49,6 +52,65 @@ class ReadCostTest {
           }
           assertThat(count).isEqualTo(10);
         });
+  }
+
+  @Test
+  void aCountAtAnOldRevisionDoesNotScanAllLaterChanges() {
+    try (OrderedEngine engine = openCounted("inline", HeapHarness.eager())) {
+      TckStore store = new TckStore(engine, new ReferenceModel());
+      int keys = 4_000;
+      for (int i = 0; i < keys + keys / 2; i++) {
+        store.put("k" + i * 7 % (keys + 500), "v");
+        if (i % 10 == 9) {
+          store.commit();
+          while (engine.maintain()) {}
+        }
+      }
+      settle(engine);
+      try (Snapshot snapshot = engine.snapshot()) {
+        calls = 0;
+        assertThat(snapshot.count(new byte[0], null, keys + 1)).isEqualTo(keys);
+        assertThat(calls).as("each of the 2,000 later changes takes several").isLessThan(keys);
+      }
+    }
+  }
+
+  @Test
+  void anOldKeyIsDescribedWithoutReadingItsHistory() {
+    try (OrderedEngine engine = openCounted("inline")) {
+      TckStore store = new TckStore(engine, new ReferenceModel());
+      store.put("k", "old").put("k", "new").commit();
+      settle(engine);
+      try (Snapshot snapshot = engine.snapshot();
+          VersionCursor cursor = snapshot.range(new byte[0], null, 2)) {
+        gets = 0;
+        assertThat(cursor.next()).isTrue();
+        assertThat(cursor.modRevision()).isEqualTo(2);
+        assertThat(cursor.version()).isOne();
+        assertThat(gets).isZero();
+        assertThat(cursor.payload()).isEqualTo(ByteBuffer.wrap(TckStore.bytes("old")));
+        assertThat(gets).isOne();
+      }
+    }
+  }
+
+  @Test
+  void thePreviousValueOfAChangeTakesOneLookup() {
+    assertFewCalls(
+        (snapshot, revision) -> {
+          try (ChangeCursor changes = snapshot.changes(revision + 1, revision + 1)) {
+            assertThat(changes.next()).isTrue();
+            gets = 0;
+            assertThat(changes.previousPayload(snapshot)).isEqualTo(TckStore.bytes("v"));
+            assertThat(gets).isOne();
+          }
+        });
+  }
+
+  /** Moves all changes from the heap to the store. */
+  private static void settle(OrderedEngine engine) {
+    engine.defragment();
+    while (engine.maintain()) {}
   }
 
   @Test
@@ -85,12 +147,16 @@ class ReadCostTest {
   }
 
   private OrderedEngine openCounted(String layout) {
+    return openCounted(layout, OrderedProfile.eager(1 << 20));
+  }
+
+  private OrderedEngine openCounted(String layout, OrderedProfile profile) {
     EngineConfig config =
         EngineConfig.of(Path.of("unused"), fault -> {}, new PinRegistry())
             .withOptions(Map.of("value-layout", layout));
     OrderedStore counted = counting(OrderedStore.class, new HeapStore(new HeapStore.Disk(), false));
     return OrderedEngine.openWithoutThread(
-        "heap", config, OrderedProfile.eager(1 << 20), ValueLayout.of(config), counted);
+        "heap", config, profile, ValueLayout.of(config), counted);
   }
 
   private static void comeAndGo(TckStore store, int keys, byte[] value) {
@@ -143,6 +209,7 @@ class ReadCostTest {
         (proxy, method, arguments) -> {
           if (reader.equals(Thread.currentThread())) {
             calls++;
+            gets += method.getName().equals("get") ? 1 : 0;
           }
           Object result = method.invoke(target, arguments);
           Class<?> returned = method.getReturnType();

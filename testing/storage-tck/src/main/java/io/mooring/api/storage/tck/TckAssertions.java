@@ -143,7 +143,12 @@ public final class TckAssertions {
         assertThat(cursor.next()).as("change %d.%d", change.main(), change.sub()).isTrue();
         assertCursor(cursor, change);
         assertThat(cursor.tombstone()).isEqualTo(change.tombstone());
-        assertBytes(copy(cursor.payload()), change.payload());
+        ByteBuffer payload = cursor.payload();
+        if (change.main() > fromMain) {
+          Change previous = model.aliveAt(change.key(), change.main() - 1);
+          assertBytes(cursor.previousPayload(reader), previous == null ? null : previous.payload());
+        }
+        assertBytes(copy(payload), change.payload());
         if (!change.tombstone()) {
           assertThat(cursor.createRevision()).isEqualTo(change.createRevision());
           assertThat(cursor.version()).isEqualTo(change.version());
@@ -218,7 +223,8 @@ public final class TckAssertions {
   /** Faster than an array assertion, which matters for keys of a megabyte. */
   private static void assertBytes(byte[] actual, byte[] expected) {
     if (!Arrays.equals(actual, expected)) {
-      assertThat(actual == null ? "null" : hex(actual)).isEqualTo(hex(expected));
+      assertThat(actual == null ? "null" : hex(actual))
+          .isEqualTo(expected == null ? "null" : hex(expected));
     }
   }
 
