@@ -33,7 +33,9 @@ public final class Secrets {
   /** A space or semicolon between URLs, where a comma was meant. */
   private static final String BEFORE_NEXT_URL = "[ ;]++(?=(?:[\\w.-]++=)?https?://)";
 
-  /** Words, paths, addresses and lists of them. Every other separator may introduce a secret. */
+  /**
+   * Matches words, paths, addresses and lists of them. Any other separator may introduce a secret.
+   */
   private static final Pattern PLAIN =
       Pattern.compile(
           "(?:, *+|\\[[\\p{XDigit}:.]++]|[\\p{L}\\p{N}]{1,64}+(?![\\p{L}\\p{N}])|[_./\\\\*+~$(){}-]"

@@ -131,7 +131,7 @@ final class Connection {
     return identified.future().andThen(done -> exchange.cancel());
   }
 
-  /** Returns 0 until {@link #identify} has succeeded, and always behind etcd's gRPC proxy. */
+  /** Returns 0 until {@link #identify} has succeeded, and behind etcd's gRPC proxy. */
   long clusterId() {
     return clusterId;
   }

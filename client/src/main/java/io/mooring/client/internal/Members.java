@@ -442,7 +442,7 @@ final class Members {
         } catch (IllegalArgumentException unusable) {
           continue;
         }
-        // Behind a tunnel or a mapped port, the members' localhost is not ours.
+        // Behind a tunnel or a mapped port, the members' localhost is not this machine.
         sameMachine |=
             member.getID() == list.getHeader().getMemberId()
                 && source.isLocal()

@@ -237,7 +237,7 @@ public final class Rpc<Q extends MessageLite, R extends MessageLite> {
    */
   static final Rpc<WatchRequest, WatchResponse> SHARED_WATCH = WATCH.as(Kind.READ);
 
-  /** A transaction whose comparison fails once it has been applied. */
+  /** A transaction that is safe to retry, because its comparison fails once it has been applied. */
   static final Rpc<TxnRequest, TxnResponse> GUARDED_TXN = TXN.as(Kind.IDEMPOTENT);
 
   static final Rpc<HealthCheckRequest, HealthCheckResponse> HEALTH =

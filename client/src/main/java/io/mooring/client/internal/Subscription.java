@@ -59,7 +59,7 @@ public final class Subscription {
   private long clusterId;
 
   /**
-   * A revision that the store is known to have reached. Unlike this, the position may be in the
+   * A revision that the store is known to have reached. The position, in contrast, may be in the
    * future.
    */
   private long reached;
