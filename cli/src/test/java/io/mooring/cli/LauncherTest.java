@@ -91,9 +91,9 @@ class LauncherTest {
   @Test
   void serversStartAtOnceWhileOneTrainingRunsAtTheLowestPriority() throws Exception {
     // Reading to the end also proves that the training does not hold their output.
-    assertThat(run("")).doesNotContain(USES_ARCHIVE);
+    assertThat(run("")).containsOnlyOnce("in the background").doesNotContain(USES_ARCHIVE);
     until(() -> !trainings().isEmpty());
-    assertThat(run("", "cluster", "start")).doesNotContain(USES_ARCHIVE);
+    assertThat(run("", "cluster", "start")).doesNotContain(USES_ARCHIVE, "in the background");
     assertThat(files(".jsa")).isEmpty();
     letExit(0);
     awaitNoTraining();
@@ -124,6 +124,9 @@ class LauncherTest {
     assertThat(run("off", "--insecure-skip-tls-verify", "defrag")).contains(shortLived);
     assertThat(run("off", "--certs-dir", "get")).doesNotContain(shortLived);
     assertThat(run("off", "--name", "get")).doesNotContain(shortLived);
+    assertThat(run("off", "--auto-tls", "--name", "get")).doesNotContain(shortLived);
+    assertThat(run("off", "--password", "", "get", "a")).contains(shortLived);
+    assertThat(run("off", "--name", "a", "--help")).contains(shortLived);
   }
 
   @Test

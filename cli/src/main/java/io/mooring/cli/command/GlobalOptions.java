@@ -13,9 +13,9 @@ public final class GlobalOptions {
   /** The only global option that is also a flag of a member. */
   private static final String CERTS_DIR = "certs-dir";
 
+  /** The launcher script names this one too, because it takes no value. */
   private static final String SWITCH = "insecure-skip-tls-verify";
 
-  /** The launcher script has the same list. */
   private static final Set<String> WITH_VALUE =
       Set.of(
           "endpoints",
