@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -28,6 +29,24 @@ public final class Usage {
   /** What the other commands call these options. A load knows an option by its first name. */
   private static final Map<String, String> SYNONYMS =
       Map.of("--members", "--nodes", "--engines", "--storage-engine");
+
+  /** The word after {@code help bench} that asks for every workload and option. */
+  private static final String ALL = "all";
+
+  /** The workloads and options that most evaluations need. The overview shows only these. */
+  private static final Set<String> ESSENTIALS =
+      Set.of(
+          "fleet",
+          "quiet",
+          "watch",
+          "failover",
+          "size",
+          "--engines",
+          "--against",
+          "--quick",
+          "--production",
+          "--like",
+          "--output");
 
   /** A word that begins with an operation. */
   private static final Pattern OPERATION =
@@ -47,6 +66,9 @@ public final class Usage {
       Use your own data from a backup, and the request mix of a running member:
         mooring bench --from backup.db --like http://localhost:2379
       """;
+
+  private static final String SIMPLE_MIXES =
+      "Workloads:\n  put, get       Write or read a key; combine them with weights, as in put=1,get=9";
 
   private static final String MIX =
       "Measures the throughput and latency of an operation or a mix of operations. The default"
@@ -96,13 +118,16 @@ public final class Usage {
         return helpOf(mix, "[OPERATION[=WEIGHT],...]", List.of(MIX, "", operations()));
       }
     }
-    return overview();
+    return overview(words.contains(ALL));
   }
 
-  private CommandSpec overview() {
-    List<String> text = new ArrayList<>(List.of(INTRODUCTION, operations(), "", "Scenarios:"));
+  private CommandSpec overview(boolean complete) {
+    List<String> text = new ArrayList<>(List.of(INTRODUCTION));
+    text.addAll(complete ? List.of(operations(), "", "Scenarios:") : List.of(SIMPLE_MIXES));
     for (Workload load : others) {
-      text.add("  %-15s%s".formatted(load.name(), annotation(load).header()[0]));
+      if (complete || ESSENTIALS.contains(load.name())) {
+        text.add("  %-15s%s".formatted(load.name(), annotation(load).header()[0]));
+      }
     }
     CommandSpec help = CommandSpec.create().name("mooring bench");
     help.usageMessage()
@@ -110,9 +135,14 @@ public final class Usage {
         .description(text.toArray(String[]::new))
         .footer(
             "Each workload has its own options: see `mooring help bench WORKLOAD`. For the default"
-                + " workload, see `mooring help bench put`. --endpoints and --like accept the same"
-                + " TLS and authentication options as other commands (see `mooring help get`).");
-    runOptions().forEach(option -> help.addOption(asText(option).build()));
+                + " workload, see `mooring help bench put`. "
+                + (complete
+                    ? "--endpoints and --like accept the same TLS and authentication options as"
+                        + " other commands (see `mooring help get`)."
+                    : "For all workloads and options, see `mooring help bench all`."));
+    runOptions().stream()
+        .filter(option -> complete || ESSENTIALS.contains(option.longestName()))
+        .forEach(option -> help.addOption(asText(option).build()));
     return help;
   }
 
@@ -132,7 +162,8 @@ public final class Usage {
                       ? " Set --rate to measure latency at the same rate for all values."
                       : ""));
     }
-    footer.add("See `mooring help bench` for the options that select targets and output files.");
+    footer.add(
+        "See `mooring help bench all` for the options that select targets and output files.");
     help.usageMessage()
         .description(description.toArray(String[]::new))
         .footer(footer.toArray(String[]::new));

@@ -154,7 +154,10 @@ class CommandsTest {
   void aLoadOfTheBenchmarkExplainsItself() {
     assertThat(terminal.output("help bench"))
         .isEqualTo(terminal.output("bench --help"))
-        .contains("quiet-faults", "range-N", "--engines")
+        .contains("fleet", "--engines", "mooring help bench all")
+        .doesNotContain("quiet-faults", "range-N", "--threads");
+    assertThat(terminal.output("help bench all"))
+        .contains("fleet", "quiet-faults", "range-N", "--engines", "--threads")
         .doesNotContain("--library", "--keys");
     assertThat(terminal.output("help bench put=1,get=9")).contains("--keys", "--rate");
     assertThat(terminal.output("bench --idle 5s quiet --help"))

@@ -82,8 +82,8 @@ interface Operation {
       case "renew-each" -> new Leases.Renew(Style.STREAM_EACH, space.leases());
       default ->
           throw new IllegalArgumentException(
-              "unknown workload or operation; `mooring help bench` lists them. Only operations such"
-                  + " as put and get can be combined in a mix");
+              "unknown workload or operation; `mooring help bench all` lists them. Only operations"
+                  + " such as put and get can be combined in a mix");
     };
   }
 }
