@@ -1,6 +1,7 @@
 package io.mooring.bench;
 
 import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.DialectWrites;
 import io.mooring.bench.load.FanOut;
@@ -9,35 +10,50 @@ import io.mooring.bench.load.Load;
 import io.mooring.bench.load.LoadOrder;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.OtherRegistry;
+import io.mooring.bench.load.Programs;
+import io.mooring.bench.load.Recorder;
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RegistryShape.Style;
 import io.mooring.bench.load.RetryStorm;
 import io.mooring.bench.load.Traffic;
 import io.mooring.bench.support.Waits;
+import io.mooring.bench.target.Production;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of the members that train a JVM after a build. They are a program of their own, so
- * that this JVM learns only what members do.
+ * The requests that prepare a JVM for serving, and a server's only entry point into the benchmark.
+ *
+ * <ul>
+ *   <li>{@link #touch} loads the classes of the main requests, for the class archive.
+ *   <li>{@link #main} shows the JVM which methods are busy, once after each build.
+ *   <li>{@link #warmUp} makes a trained JVM compile those methods, when a member starts.
+ * </ul>
  */
 public final class TrainingLoad {
+  private static final int VALUE_BYTES = 256;
+
+  private static final int WARM_UP_CLIENTS = 50;
+  private static final int STARTUPS_AT_ONCE = 16;
+  private static final String WARM_UP_MIX =
+      "put=6,compare-and-put=2,get=3,range-10=1,lease=1,renew-each=1";
+
   private static final int CLIENTS = 300;
   private static final int FILLED_KEYS = 60_000;
   private static final int WATCHERS = 50;
   private static final int INSTANCES = 1_000;
   private static final int TTL_SECONDS = 3;
   private static final int CHANGES_PER_SECOND = 100;
-  private static final int VALUE_BYTES = 256;
-  private static final KeySpace SPACE = KeySpace.of(5_000, VALUE_BYTES, CLIENTS);
-  private static final String CALLS =
-      "put=40,compare-and-put=10,get=15,range-10=5,renew=10,renew-each=5,lease=8,delete=4,txn=1";
-
-  private static final int NORMAL_RATE = 1_500;
-  private static final int NORMAL_IN_FLIGHT = 32;
   private static final int NORMAL_MILLIS = 5_000;
+  private static final String TRAINING_MIX =
+      "put=40,compare-and-put=10,get=15,range-10=5,renew=10,renew-each=5,lease=8,delete=4,txn=1";
 
   /** Puts in each second. The members recover in the last ones. */
   private static final double[] OVERLOAD_RATES = {2_000, 30_000, 30_000, 0, 0};
@@ -56,7 +72,86 @@ public final class TrainingLoad {
   private TrainingLoad() {}
 
   /**
-   * Runs the load.
+   * The limits of a warm-up, which ends at the first that it reaches.
+   *
+   * @param startups of clients that connect, authenticate, list and watch; only with TLS
+   */
+  public record Limits(int requests, int startups, int seconds, BooleanSupplier hasTime) {}
+
+  /** Sends a few lease grants, transactions, puts and gets. */
+  public static void touch(String url) throws IOException {
+    KeySpace keys = KeySpace.of(10, VALUE_BYTES, 1);
+    try (Connector connector = new Connector(1, Credentials.NONE);
+        Load load = Load.connect(connector, endpoints(url), keys, 1, 1)) {
+      load.prepare(1);
+      for (String operation : List.of("put", "get")) {
+        load.run(Mix.parse(operation, keys), 10, 0.1, Load.Progress.NONE);
+      }
+    }
+  }
+
+  /**
+   * Warms up a temporary member, and returns a summary for the log.
+   *
+   * @param certificates null for a member without TLS. With them, clients authenticate, and also
+   *     come and go, as they do when another member stops.
+   * @param onlyJdkTls whether the clients must not load BoringSSL
+   */
+  public static String warmUp(
+      String url, @Nullable Path certificates, boolean onlyJdkTls, Limits limits)
+      throws IOException {
+    List<Endpoint> member = endpoints(url);
+    Production security = certificates == null ? null : new Production(certificates);
+    try (Connector user = new Connector(1, security == null ? Credentials.NONE : security.user())) {
+      if (security == null) {
+        return sendRequests(user, member, limits);
+      }
+      Production.logIn(member.get(0), user.with(security.root()), user);
+      Connector crowd = onlyJdkTls ? user : security.forCrowd(user);
+      IntPredicate more =
+          Waits.during(limits.seconds)
+              .and(number -> number < limits.startups && limits.hasTime.getAsBoolean());
+      // The deploy uses the JDK's TLS, which members also use with each other.
+      try (Programs clients =
+              new Programs(crowd, member, RegistryShape.fleet(200), STARTUPS_AT_ONCE);
+          Registry deploy = new Registry(user, member, RegistryShape.fleet(20))) {
+        CompletableFuture<Integer> started = clients.start(more);
+        CompletableFuture<Integer> replaced =
+            deploy
+                .watch()
+                .thenCompose(watching -> deploy.register())
+                .thenCompose(registered -> deploy.replaceAtOnce(more));
+        String summary = sendRequests(crowd, member, limits);
+        Waits.await(Waits.all(List.of(started, replaced)), limits.seconds);
+        return "%s; ran %s client startups and %s replacements"
+            .formatted(summary, started.join(), replaced.join());
+      }
+    }
+  }
+
+  /** Sends requests in bulk, along with normal traffic. Closing the registry ends that traffic. */
+  private static String sendRequests(Connector connector, List<Endpoint> member, Limits limits)
+      throws IOException {
+    KeySpace keys = KeySpace.of(500, VALUE_BYTES, WARM_UP_CLIENTS);
+    try (Load load = Load.connect(connector, member, keys, WARM_UP_CLIENTS, 1);
+        Registry registry = new Registry(connector, member, RegistryShape.manyServices(40, 4, 4))) {
+      Traffic traffic = new Traffic(registry);
+      var unused =
+          registry
+              .register()
+              .thenRun(() -> traffic.start(/* perSecond= */ 1_000, /* mostInFlight= */ 8));
+      load.prepare(1);
+      Load.Progress enough =
+          (seconds, responses) -> responses >= limits.requests || !limits.hasTime.getAsBoolean();
+      Recorder phase = load.run(Mix.parse(WARM_UP_MIX, keys), 0, limits.seconds, enough);
+      return "received %s responses; failures: %s"
+          .formatted(phase.succeededCalls(), phase.failures());
+    }
+  }
+
+  /**
+   * Trains a cluster. This is a separate program, so that the JVM in training learns only what
+   * members do.
    *
    * @param arguments how many seconds; then the members' client URLs, their URLs for Eureka and
    *     those for Consul, each separated by commas
@@ -66,8 +161,9 @@ public final class TrainingLoad {
     haltWithParent();
     int seconds = Integer.parseInt(arguments[0]);
     List<Endpoint> members = endpoints(arguments[1]);
-    try (Connector connector = new Connector(1, Connector.Credentials.NONE);
-        Load load = Load.connect(connector, members, SPACE, CLIENTS, 1)) {
+    KeySpace keys = KeySpace.of(5_000, VALUE_BYTES, CLIENTS);
+    try (Connector connector = new Connector(1, Credentials.NONE);
+        Load load = Load.connect(connector, members, keys, CLIENTS, 1)) {
       runNormalTraffic(connector, members);
       runRegistry(connector, members, Style.GO);
       runRegistry(connector, members, Style.JAVA);
@@ -75,11 +171,11 @@ public final class TrainingLoad {
       load.prepare(1);
       // Deadlines and refusals, or a member would recompile its code just when it is overloaded.
       RetryStorm.run(
-          connector, members, Mix.parse("put", SPACE), OVERLOAD_RATES, false, Load.Progress.NONE);
-      try (FanOut watchers = FanOut.open(connector, members, SPACE, WATCHERS, 1)) {
+          connector, members, Mix.parse("put", keys), OVERLOAD_RATES, false, Load.Progress.NONE);
+      try (FanOut watchers = FanOut.open(connector, members, keys, WATCHERS, 1)) {
         watchers.run(0, WATCHING * seconds, Load.Progress.NONE);
       }
-      load.run(Mix.parse(CALLS, SPACE), 0, (1 - WATCHING) * seconds, Load.Progress.NONE);
+      load.run(Mix.parse(TRAINING_MIX, keys), 0, (1 - WATCHING) * seconds, Load.Progress.NONE);
     }
     int first = 0;
     for (Endpoint member : endpoints(arguments[2])) {
@@ -148,7 +244,7 @@ public final class TrainingLoad {
       registry.register().join();
       registry.watch().join();
       Traffic traffic = new Traffic(registry);
-      traffic.start(NORMAL_RATE, NORMAL_IN_FLIGHT);
+      traffic.start(/* perSecond= */ 1_500, /* mostInFlight= */ 32);
       Waits.pause(NORMAL_MILLIS);
       traffic.stop(TTL_SECONDS).join();
     }

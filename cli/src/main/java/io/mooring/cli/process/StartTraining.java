@@ -1,18 +1,7 @@
 package io.mooring.cli.process;
 
-import com.google.protobuf.ByteString;
-import io.mooring.api.etcdserverpb.LeaseGrantRequest;
-import io.mooring.api.etcdserverpb.LeaseGrantResponse;
-import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.api.etcdserverpb.PutResponse;
-import io.mooring.api.etcdserverpb.RangeRequest;
-import io.mooring.api.etcdserverpb.RangeResponse;
-import io.mooring.api.etcdserverpb.TxnRequest;
-import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.base.Check;
 import io.mooring.bench.TrainingLoad;
-import io.mooring.bench.client.Connector;
-import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.target.Production;
 import io.mooring.cli.cert.CertCommand;
 import io.mooring.config.CommandLineParser;
@@ -232,26 +221,8 @@ public final class StartTraining {
   }
 
   private static void sendRequests(Vertx vertx, int port) {
-    ByteString key = ByteString.copyFromUtf8("key");
-    Endpoint member = new Endpoint("127.0.0.1", port, false);
-    try (Connector grpc = new Connector(1, Connector.Credentials.NONE)) {
-      grpc.call(
-          member,
-          "/etcdserverpb.KV/Put",
-          PutRequest.newBuilder().setKey(key).setValue(key).build(),
-          PutResponse.parser());
-      grpc.call(
-          member,
-          "/etcdserverpb.KV/Range",
-          RangeRequest.newBuilder().setKey(key).build(),
-          RangeResponse.parser());
-      grpc.call(
-          member, "/etcdserverpb.KV/Txn", TxnRequest.getDefaultInstance(), TxnResponse.parser());
-      grpc.call(
-          member,
-          "/etcdserverpb.Lease/LeaseGrant",
-          LeaseGrantRequest.newBuilder().setTTL(60).build(),
-          LeaseGrantResponse.parser());
+    try {
+      TrainingLoad.touch("http://127.0.0.1:" + port);
     } catch (IOException e) {
       throw new UncheckedIOException("a JVM training request failed", e);
     }
