@@ -1,15 +1,15 @@
 package io.mooring.bench;
 
+import static io.mooring.bench.RegistryScenario.LOSS_TIMEOUT_SECONDS;
+import static io.mooring.bench.RegistryScenario.TIMEOUT_SECONDS;
 import static io.mooring.bench.support.Waits.await;
 import static io.mooring.bench.support.Waits.during;
 
 import io.mooring.bench.client.Connector;
-import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.Programs;
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.Production;
@@ -33,15 +33,10 @@ import picocli.CommandLine.Option;
             + " registering, replacing instances, listing services and client startup. With"
             + " --normal-load, measures CPU time and latency at a fixed request rate instead. Each"
             + " round starts new members. Add --production for TLS and authentication.")
-final class FleetBench extends RoundsWorkload {
+final class FleetBench extends RegistryPreset {
   private static final int USUAL_SECONDS = 5;
-  private static final int PATIENCE_SECONDS = 600;
-  private static final int EVENT_PATIENCE_SECONDS = 30;
-  private static final int CONNECTING_AT_ONCE = 32;
+  static final int CONNECTING_AT_ONCE = 32;
   private static final int MOST_WARM_UP_PASSES = 3;
-
-  @Option(names = "--instances", description = "Number of instances, ten per client [10000]")
-  private int instances = 10_000;
 
   @Option(
       names = "--seconds",
@@ -49,33 +44,36 @@ final class FleetBench extends RoundsWorkload {
   private double seconds;
 
   private final NormalLoad normal = new NormalLoad(this);
-  private boolean rehearsed;
-
-  private final Job firstClients = new Job("Connections, new members", "each with five watches");
-  private final Job registration =
-      new Job("Registrations, new members", "including event delivery");
-  private final Job deploy = new Job("Instances replaced", "including event delivery");
-  private final Job lists = new Job("Lists of a service", "linearizable");
-  private final Job laterClients = new Job("Connections, warm members", "each with five watches");
+  private final Job deploy = job("Instances replaced", "including event delivery");
+  private final Job lists = job("Lists of a service", "linearizable");
   private final Job starts =
-      new Job("Programs started", "connect, authenticate, list and watch five services");
+      job("Programs started", "connect, authenticate, list and watch five services");
+  private final Job laterClients = job("Connections, warm members", "each with five watches");
+  private final Job firstClients = job("Connections, new members", "each with five watches");
+  private final Job registration = job("Registrations, new members", "including event delivery");
 
-  private record Job(Metric rate, Metric cpuTime) {
-    Job(String title, String explanation) {
-      this(
-          Metric.rate(title, explanation),
-          Metric.time(title + ": CPU time", "all members, per operation"));
-    }
-  }
+  private record Job(Metric rate, Metric cpuTime) {}
 
   /** Begins some work, whose result is how much it has done. */
   private interface Work extends Supplier<CompletableFuture<? extends Number>> {}
 
   FleetBench(Setup setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS);
+    super(setup, Scope.DISPOSABLE_SERVERS, 10_000);
     uses(normal, members, turns);
     usualMembers = 3;
     loadsKeys = true;
+  }
+
+  private Job job(String title, String explanation) {
+    return new Job(
+        metrics.of(Metric.rate(title, explanation)),
+        details.of(Metric.time(title + ": CPU time", "all members, per operation")));
+  }
+
+  @Override
+  RegistryShape shape() {
+    RegistryShape shape = RegistryShape.fleet(instances);
+    return normal.isEnabled() ? shape.unrenewed() : shape;
   }
 
   @Override
@@ -92,32 +90,31 @@ final class FleetBench extends RoundsWorkload {
 
   @Override
   void turn(Subject subject, List<Subject> all) throws IOException {
-    if (!normal.isEnabled()) {
-      saturate(subject, startNewMembers(subject, all));
-      return;
+    if (normal.isEnabled()) {
+      normal.turn(subject, all, (int) Math.ceil(seconds));
+    } else {
+      saturate(subject, all);
     }
-    RegistryShape shape = RegistryShape.fleet(instances).unrenewed();
-    if (!rehearsed) {
-      normal.rehearse(subject, startNewMembers(subject, all), shape);
-      rehearsed = true;
-    }
-    normal.measure(subject, startNewMembers(subject, all), shape, (int) Math.ceil(seconds));
   }
 
-  /** Returns the connector for their clients. */
-  private static Connector startNewMembers(Subject subject, List<Subject> all) throws IOException {
+  /** Starts new members, and returns their clients, which have not connected yet. */
+  RegistryScenario start(Subject subject, List<Subject> all) throws IOException {
     all.forEach(one -> one.servers().dismiss());
     subject.startEmpty();
     Subject.awaitRest(List.of(subject));
     Production production = subject.servers().production();
-    return production == null ? subject.connector : production.forCrowd(subject.connector);
+    Connector connector =
+        production == null ? subject.connector : production.forCrowd(subject.connector);
+    return new RegistryScenario(this, subject, connector, shape());
   }
 
-  private void saturate(Subject subject, Connector connector) throws IOException {
-    List<Endpoint> endpoints = subject.target.endpoints();
-    RegistryShape shape = RegistryShape.fleet(instances);
-    try (Registry registry = new Registry(connector, endpoints, shape);
-        Programs programs = new Programs(connector, endpoints, shape, CONNECTING_AT_ONCE)) {
+  private void saturate(Subject subject, List<Subject> all) throws IOException {
+    RegistryShape shape = shape();
+    try (RegistryScenario scenario = start(subject, all);
+        Programs programs =
+            new Programs(
+                scenario.connector, subject.target.endpoints(), shape, CONNECTING_AT_ONCE)) {
+      Registry registry = scenario.clients;
       measure(
           firstClients,
           subject,
@@ -140,8 +137,7 @@ final class FleetBench extends RoundsWorkload {
       for (Map.Entry<Job, Work> job : warmJobs.entrySet()) {
         measure(job.getKey(), subject, job.getValue());
       }
-      warnings.addAll(await(registry.outcome(0), PATIENCE_SECONDS).warnings(subject.name()));
-      warnings.addAll(await(registry.calls(), PATIENCE_SECONDS).warnings(subject.name()));
+      scenario.verify(subject.name());
     }
   }
 
@@ -149,8 +145,7 @@ final class FleetBench extends RoundsWorkload {
     return () ->
         writes
             .get()
-            .thenCompose(
-                count -> registry.outcome(EVENT_PATIENCE_SECONDS).thenApply(seen -> count));
+            .thenCompose(count -> registry.outcome(LOSS_TIMEOUT_SECONDS).thenApply(seen -> count));
   }
 
   /**
@@ -163,7 +158,7 @@ final class FleetBench extends RoundsWorkload {
     for (int pass = 0; pass < MOST_WARM_UP_PASSES; pass++) {
       long compilerMs = ProcessUsage.compilerMs(members);
       for (Work job : jobs) {
-        await(job.get(), seconds + PATIENCE_SECONDS);
+        await(job.get(), seconds + TIMEOUT_SECONDS);
       }
       if (ProcessUsage.compilerMs(members) - compilerMs <= restingMs) {
         return;
@@ -175,32 +170,35 @@ final class FleetBench extends RoundsWorkload {
     List<Long> processes = subject.target.processes();
     double cpuMs = ProcessUsage.of(processes).cpuMs();
     long beganNs = System.nanoTime();
-    double count = await(work.get(), seconds + PATIENCE_SECONDS).doubleValue();
+    double count = await(work.get(), seconds + TIMEOUT_SECONDS).doubleValue();
     job.rate.add(subject.name(), count * 1e9 / (System.nanoTime() - beganNs));
     job.cpuTime.add(subject.name(), 1e3 * (ProcessUsage.of(processes).cpuMs() - cpuMs) / count);
   }
 
   @Override
-  Section report() {
-    RegistryShape shape = RegistryShape.fleet(instances);
+  List<Metric> mainMetrics() {
+    return normal.isEnabled()
+        ? metrics.list().stream().map(metric -> metric.comparedWith(Targets.ETCD)).toList()
+        : metrics.list();
+  }
+
+  @Override
+  String describe() {
+    RegistryShape shape = shape();
     if (normal.isEnabled()) {
-      return normal.report(shape, (int) Math.ceil(seconds));
+      return normal.describe(shape, (int) Math.ceil(seconds));
     }
-    String description =
-        Text.format(
-            "%,d clients with one connection each watch %d services and register %,d instances of"
-                + " %,d services, with %d-byte records. %d operations run concurrently, or %d in"
-                + " the phases that open connections. Replacing an instance takes a lease revoke, a"
-                + " lease grant and a put of a new key.",
-            shape.clients(),
-            Programs.SERVICES,
-            instances,
-            shape.services(),
-            shape.valueBytes(),
-            shape.callsAtOnce(),
-            CONNECTING_AT_ONCE);
-    List<Job> jobs = List.of(deploy, lists, starts, laterClients, firstClients, registration);
-    return section(description, jobs.stream().map(Job::rate).toList())
-        .withDetails(jobs.stream().map(Job::cpuTime).toList());
+    return Text.format(
+        "%,d clients with one connection each watch %d services and register %,d instances of"
+            + " %,d services, with %d-byte records. %d operations run concurrently, or %d in"
+            + " the phases that open connections. Replacing an instance takes a lease revoke, a"
+            + " lease grant and a put of a new key.",
+        shape.clients(),
+        Programs.SERVICES,
+        instances,
+        shape.services(),
+        shape.valueBytes(),
+        shape.callsAtOnce(),
+        CONNECTING_AT_ONCE);
   }
 }

@@ -6,96 +6,82 @@ import io.mooring.bench.target.LiveHeap;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
 import java.io.IOException;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Stream;
+import java.util.Map;
+import java.util.function.IntFunction;
 
-/**
- * What one member takes of its machine in the three thirds of a run, to tell whether it is level.
- */
+/** Each member's peak resource use in the three thirds of a run, to show whether it is growing. */
 final class Footprints {
 
+  private record Resource(String title, Unit unit) {}
+
+  private final RegistryPreset preset;
   private final String target;
-  private final int member;
-  private final Footprint disk;
-  private final Footprint memory;
-  private final Footprint heap;
-  private final Footprint files;
+  private final LocalServers servers;
+  private final IntFunction<String> memberNames;
+  private final Map<Resource, double[]> peaksByThird = new LinkedHashMap<>();
 
-  private final class Footprint {
-    final Metric timeline;
-    final Metric last;
-    final Metric growth;
-    private final double[] peakByThird = new double[3];
-
-    Footprint(String title, Unit unit) {
-      timeline = new Metric(title, "one member", unit, false);
-      last = new Metric(title + ", last third", "highest value", unit, false);
-      growth =
-          new Metric(
-              title + ", level",
-              "last third of the run, as a percentage of the middle third",
-              Unit.PERCENT,
-              false);
-    }
-
-    void add(int third, double value, int points) {
-      for (int i = 0; i < points; i++) {
-        timeline.add(target, value);
-      }
-      peakByThird[third] = Math.max(peakByThird[third], value);
-    }
-
-    void end() {
-      // A short run has no sample in some thirds.
-      if (peakByThird[2] != 0) {
-        last.add(target, peakByThird[2]);
-      }
-      if (peakByThird[1] != 0 && peakByThird[2] != 0) {
-        growth.add(target, 100 * peakByThird[2] / peakByThird[1]);
-      }
-    }
-  }
-
-  Footprints(String target, int member, String name) {
+  Footprints(
+      RegistryPreset preset, String target, LocalServers servers, IntFunction<String> memberNames) {
+    this.preset = preset;
     this.target = target;
-    this.member = member;
-    disk = new Footprint(name + ": disk", Unit.BYTES);
-    memory = new Footprint(name + ": memory", Unit.BYTES);
-    heap = new Footprint(name + ": live heap", Unit.BYTES);
-    files = new Footprint(name + ": open files", Unit.COUNT);
+    this.servers = servers;
+    this.memberNames = memberNames;
   }
 
-  /** One measurement stands for all points of the curves that a backup has delayed. */
-  void sample(LocalServers servers, int third, int points) throws IOException {
-    long pid = servers.processes().get(member);
-    disk.add(third, servers.diskBytes(member), points);
-    memory.add(third, 1_024 * ProcessUsage.of(List.of(pid)).privateKib(), points);
-    files.add(third, ProcessUsage.openFiles(pid), points);
+  /** One measurement stands for all points of the timelines that a backup has delayed. */
+  void sample(int third, int points) throws IOException {
+    List<Long> pids = servers.processes();
+    for (int member = 0; member < pids.size(); member++) {
+      String name = memberNames.apply(member);
+      double memory = 1_024 * ProcessUsage.of(List.of(pids.get(member))).privateKib();
+      addBytes(name + ": disk", third, servers.diskBytes(member), points);
+      addBytes(name + ": memory", third, memory, points);
+      add(name + ": open files", Unit.COUNT, third, ProcessUsage.openFiles(pids.get(member)));
+    }
   }
 
-  /** Pauses the member for a full collection. */
-  void sampleHeap(LocalServers servers, int third, Set<String> warnings) {
-    heap.add(third, LiveHeap.bytes(servers.processes().get(member), warnings), 1);
+  /** Pauses each member for a full collection. */
+  void sampleHeap(int third) {
+    List<Long> pids = servers.processes();
+    for (int member = 0; member < pids.size(); member++) {
+      double bytes = LiveHeap.bytes(pids.get(member), preset.warnings);
+      add(memberNames.apply(member) + ": live heap", Unit.BYTES, third, bytes);
+    }
   }
 
-  void end() {
-    all().forEach(Footprint::end);
+  private void addBytes(String title, int third, double bytes, int points) {
+    add(title, Unit.BYTES, third, bytes);
+    for (int i = 0; i < points; i++) {
+      preset.timelines.of(Metric.bytes(title, "one member")).add(target, bytes);
+    }
   }
 
-  Stream<Metric> growths() {
-    return all().map(footprint -> footprint.growth);
+  private void add(String title, Unit unit, int third, double value) {
+    double[] peaks = peaksByThird.computeIfAbsent(new Resource(title, unit), it -> new double[3]);
+    peaks[third] = Math.max(peaks[third], value);
   }
 
-  Stream<Metric> lastValues() {
-    return all().map(footprint -> footprint.last);
-  }
-
-  Stream<Metric> timelines() {
-    return Stream.of(disk.timeline, memory.timeline);
-  }
-
-  private Stream<Footprint> all() {
-    return Stream.of(disk, memory, heap, files);
+  /** Reports the peaks and their growth. A short run has no sample in some thirds. */
+  void report() {
+    String growth = "last third of the run, as a percentage of the middle third";
+    peaksByThird.forEach(
+        (resource, peaks) -> {
+          if (peaks[2] != 0) {
+            preset
+                .details
+                .of(
+                    new Metric(
+                        resource.title + ", last third", "highest value", resource.unit, false))
+                .add(target, peaks[2]);
+          }
+          if (peaks[1] != 0 && peaks[2] != 0) {
+            preset
+                .metrics
+                .of(new Metric(resource.title + ", level", growth, Unit.PERCENT, false))
+                .add(target, 100 * peaks[2] / peaks[1]);
+          }
+        });
   }
 }

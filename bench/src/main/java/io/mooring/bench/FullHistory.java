@@ -1,10 +1,8 @@
 package io.mooring.bench;
 
-import static io.mooring.bench.ProductionRegistry.PATIENCE_SECONDS;
-import static io.mooring.bench.support.Waits.await;
+import static io.mooring.bench.RegistryScenario.await;
 
 import io.mooring.bench.load.PastInstances;
-import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.support.Waits;
 import java.io.IOException;
@@ -42,9 +40,8 @@ final class FullHistory {
   private static final int ROUND_PART = 64;
 
   private final RoutineWork work;
-  private final ProductionRegistry registry;
+  private final RegistryScenario registry;
   private final Subject members;
-  private final RegistryShape shape;
   private final Progress progress;
 
   // Of the fill.
@@ -54,11 +51,10 @@ final class FullHistory {
   private long droppedBytes;
 
   /** Takes a registry whose members do not compact for space yet. */
-  FullHistory(RoutineWork work, RegistryShape shape, Progress progress) {
-    this.work = work;
-    this.registry = work.registry();
+  FullHistory(RegistryScenario registry, Progress progress) {
+    this.registry = registry;
     this.members = registry.cluster;
-    this.shape = shape;
+    this.work = new RoutineWork(members);
     this.progress = progress;
   }
 
@@ -74,7 +70,7 @@ final class FullHistory {
         progress.now(Text.format("filling, %.0f %%", 100 * use.part()));
         // A record takes more than its size, most of all on the heap.
         long bytes = (long) (use.limitBytes * Math.min(0.1, (1 - use.part()) / 4));
-        await(past.write(bytes), PATIENCE_SECONDS);
+        await(past.write(bytes));
         filledBytes += bytes;
       }
     }
@@ -115,21 +111,21 @@ final class FullHistory {
    */
   List<Double> bestRates(int seconds) throws IOException {
     progress.now("measuring peak throughput");
-    double mostInstances = fullest().limitBytes / ROUND_PART / shape.valueBytes();
+    double mostInstances = fullest().limitBytes / ROUND_PART / registry.shape.valueBytes();
     List<Double> rates = new ArrayList<>();
     while (rates.size() < WARM_UP_ROUNDS + ROUNDS) {
       long beganNs = System.nanoTime();
       IntPredicate more = Waits.during(seconds).and(number -> number < mostInstances);
-      long replaced = await(registry.clients.reregisterAtOnce(more), PATIENCE_SECONDS);
+      long replaced = await(registry.clients.reregisterAtOnce(more));
       if (filledBytes > 0) {
-        drop(replaced * shape.valueBytes());
+        drop(replaced * registry.shape.valueBytes());
       }
       double rate = replaced * 1e9 / (System.nanoTime() - beganNs);
       rates.add(rate);
       progress.now(Text.format("peak throughput %,.0f/s in round %d", rate, rates.size()));
     }
     // The fill's compaction must not pass a watcher.
-    registry.outcome();
+    await(registry.clients.outcome(RegistryScenario.LOSS_TIMEOUT_SECONDS));
     return rates.subList(WARM_UP_ROUNDS, rates.size());
   }
 

@@ -1,12 +1,9 @@
 package io.mooring.bench;
 
-import static io.mooring.bench.ProductionRegistry.EACH_ENGINE;
-import static io.mooring.bench.ProductionRegistry.PATIENCE_SECONDS;
-import static io.mooring.bench.support.Waits.await;
+import static io.mooring.bench.RegistryScenario.EACH_ENGINE;
 
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
 import java.io.IOException;
@@ -21,16 +18,11 @@ import picocli.CommandLine.Option;
     description =
         "Replaces instances as fast as possible, with the same cluster and clients as soak: once"
             + " with a small quota, and once with a large quota and a short retention period.")
-final class HistoryBench extends RoundsWorkload {
+final class HistoryBench extends RegistryPreset {
 
   private static final String BY_SPACE = "by space";
   private static final String BY_AGE = "by age";
   private static final int RETENTION_SECONDS = 10;
-
-  @Option(
-      names = "--instances",
-      description = "Number of instances, each with its own lease [10000]")
-  private int instances = 10_000;
 
   @Option(
       names = "--seconds",
@@ -42,7 +34,7 @@ final class HistoryBench extends RoundsWorkload {
   private int round;
 
   HistoryBench(Setup setup) {
-    super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
+    super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE, 10_000);
     uses(turns);
     loadsKeys = true;
   }
@@ -65,35 +57,38 @@ final class HistoryBench extends RoundsWorkload {
 
   private void measure(Subject subject, String name, List<String> flags) throws IOException {
     progress.now(name);
-    try (ProductionRegistry registry =
-        new ProductionRegistry(subject, setup, EACH_ENGINE, flags, shape())) {
-      peers.add(registry.facts(name));
-      replaced.add(name, registry.bestRate(seconds));
-      warnings.addAll(registry.outcome().warnings(name));
-      warnings.addAll(await(registry.clients.calls(), PATIENCE_SECONDS).warnings(name));
+    try (RegistryScenario scenario =
+        RegistryScenario.production(this, subject, EACH_ENGINE, flags)) {
+      scenario.listAs(name);
+      replaced.add(name, scenario.peakRate(seconds));
+      scenario.verify(name);
     }
   }
 
-  private RegistryShape shape() {
+  @Override
+  RegistryShape shape() {
     return RegistryShape.productionOnHosts(instances);
   }
 
   @Override
-  Section report() {
-    String description =
-        ProductionRegistry.describe(shape())
-            + Text.format(
-                " Each member uses a different engine. Instances are replaced at full speed for %s"
-                    + " s, after a warm-up of the same length. \"By space\" compacts to stay within"
-                    + " a quota of %s; \"by age\" retains %d s of history.",
-                Text.decimal(seconds),
-                Unit.BYTES.format((double) shape().smallQuotaBytes()),
-                RETENTION_SECONDS);
+  String describe() {
+    return RegistryScenario.describeProduction(shape())
+        + Text.format(
+            " Each member uses a different engine. Instances are replaced at full speed for %s"
+                + " s, after a warm-up of the same length. \"By space\" compacts to stay within"
+                + " a quota of %s; \"by age\" retains %d s of history.",
+            Text.decimal(seconds),
+            Unit.BYTES.format((double) shape().smallQuotaBytes()),
+            RETENTION_SECONDS);
+  }
+
+  @Override
+  List<Metric> mainMetrics() {
     Metric kept =
         Metric.percent("By space, in %", "as a percentage of the rate with age-based compaction");
     if (replaced.targets().containsAll(List.of(BY_SPACE, BY_AGE)) && replaced.figure(BY_AGE) > 0) {
       kept.add(BY_SPACE, 100 * replaced.figure(BY_SPACE) / replaced.figure(BY_AGE));
     }
-    return section(description, List.of(replaced, kept));
+    return List.of(replaced, kept);
   }
 }

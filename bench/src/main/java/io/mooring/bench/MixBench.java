@@ -5,6 +5,7 @@ import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.MetricTable;
 import io.mooring.bench.report.Need;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
@@ -12,9 +13,7 @@ import io.mooring.bench.support.Text;
 import io.mooring.bench.target.DiskUse;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -67,7 +66,7 @@ final class MixBench extends TwoPhaseWorkload {
               "Engine's files",
               "after loading, excluding the Raft log; at least 3× the data for the memory engine")
           .answering(Need.DISK);
-  private final Map<String, Metric> details = new LinkedHashMap<>();
+  private final MetricTable details = new MetricTable();
   private final Latencies latencies = new Latencies("Requests at the fixed rate");
 
   /**
@@ -192,7 +191,7 @@ final class MixBench extends TwoPhaseWorkload {
   }
 
   private Metric detail(String title) {
-    return details.computeIfAbsent(title, MixBench::latency);
+    return details.of(latency(title));
   }
 
   @Override
@@ -215,7 +214,7 @@ final class MixBench extends TwoPhaseWorkload {
     metrics.addAll(cost.metrics());
     metrics.add(engineFiles);
     return section(description, metrics)
-        .withDetails(List.copyOf(details.values()))
+        .withDetails(details.list())
         .withLatencies(latencies)
         .withCurves(warmUp.curves())
         .withWarnings(cost.warnings());

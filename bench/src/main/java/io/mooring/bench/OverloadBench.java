@@ -1,10 +1,9 @@
 package io.mooring.bench;
 
-import static io.mooring.bench.support.Waits.await;
+import static io.mooring.bench.RegistryScenario.await;
 
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
-import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RetryStorm;
 import io.mooring.bench.report.Metric;
@@ -29,7 +28,6 @@ final class OverloadBench extends RoundsWorkload {
 
   private static final int SATURATING_CLIENTS = 4_096;
   private static final int RECOVERY_SECONDS = 9;
-  private static final int PATIENCE_SECONDS = 60;
   private static final RegistryShape INSTANCES =
       RegistryShape.quiet(1_000, 10, 10, RegistryShape.Style.JAVA).withTtl(5);
 
@@ -63,13 +61,12 @@ final class OverloadBench extends RoundsWorkload {
   @Override
   void turn(Subject subject, List<Subject> all) throws IOException {
     Subject.awaitRest(all);
-    try (Registry instances =
-        new Registry(subject.connector, subject.target.endpoints(), INSTANCES)) {
-      await(instances.register(), PATIENCE_SECONDS);
-      await(instances.watch(), PATIENCE_SECONDS);
+    try (RegistryScenario scenario =
+        new RegistryScenario(this, subject, subject.connector, INSTANCES)) {
+      scenario.populate();
       overload(subject);
-      expired.add(subject.name(), (double) await(instances.outcome(1), PATIENCE_SECONDS).expired());
-      await(instances.finish(), PATIENCE_SECONDS);
+      expired.add(subject.name(), (double) await(scenario.clients.outcome(1)).expired());
+      await(scenario.clients.finish());
     }
   }
 

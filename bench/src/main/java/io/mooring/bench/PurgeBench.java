@@ -29,11 +29,10 @@ import picocli.CommandLine.Option;
         "Measures put latency while one request deletes all keys, and while a compaction removes"
             + " them.")
 final class PurgeBench extends RoundsWorkload {
-  private static final int DEFAULT_RATE = 1_000;
   private static final int LONGEST_SECONDS = 300;
 
   @Option(names = "--rate", description = "Puts per second [1000]")
-  private int rate;
+  private int rate = 1_000;
 
   @Option(
       names = "--seconds",
@@ -64,10 +63,6 @@ final class PurgeBench extends RoundsWorkload {
     uses(store, clients, cluster, turns);
   }
 
-  private int putsPerSecond() {
-    return rate == 0 ? DEFAULT_RATE : rate;
-  }
-
   @Override
   void warmUp(Subject subject) throws IOException {
     subject.load().run(Mix.parse("put", subject.space), 0, warmUpSeconds, Load.Progress.NONE);
@@ -92,7 +87,7 @@ final class PurgeBench extends RoundsWorkload {
         Text.format(
             "One request deletes %s, and another compacts the store. Meanwhile, %s send %,d puts"
                 + " per second to the same keys.%s",
-            store.data().describe(), clients.describe(), putsPerSecond(), cluster.describe());
+            store.data().describe(), clients.describe(), rate, cluster.describe());
     List<Metric> metrics =
         List.of(
             delete.slowestPut,
@@ -123,8 +118,7 @@ final class PurgeBench extends RoundsWorkload {
   }
 
   private Recorder put(Subject subject, double seconds, Load.Progress watcher) throws IOException {
-    Recorder puts =
-        subject.load().run(Mix.parse("put", subject.space), putsPerSecond(), seconds, watcher);
+    Recorder puts = subject.load().run(Mix.parse("put", subject.space), rate, seconds, watcher);
     warnings.addAll(subject.failures(puts));
     return puts;
   }

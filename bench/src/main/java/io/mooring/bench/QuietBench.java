@@ -1,25 +1,20 @@
 package io.mooring.bench;
 
-import static io.mooring.bench.support.Waits.await;
+import static io.mooring.bench.RegistryScenario.await;
 
+import io.mooring.bench.Sampler.Period;
+import io.mooring.bench.Sampler.Step;
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
+import io.mooring.bench.report.MetricTable;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
-import io.mooring.bench.support.Waits;
-import io.mooring.bench.target.LocalServers;
-import io.mooring.bench.target.UsageMeter;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.ToDoubleFunction;
-import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -35,7 +30,7 @@ import picocli.CommandLine.Option;
         "Starts new members, lets them idle, registers all instances, and then runs lease renewals,"
             + " instance restarts and watches far below saturation. Measures CPU time, wakeups,"
             + " memory and latency over time.")
-sealed class QuietBench extends RoundsWorkload {
+sealed class QuietBench extends RegistryPreset {
 
   /** The same load, in which the leader is killed and all clients connect again. */
   @Command(
@@ -62,14 +57,22 @@ sealed class QuietBench extends RoundsWorkload {
     JAVA
   }
 
-  private static final int PATIENCE_SECONDS = 1_800;
-  private static final int EVENT_PATIENCE_SECONDS = 30;
   private static final int IDLE_WINDOW_SECONDS = 15;
-  private static final int USUAL_RATE = 50;
   private static final int STEP_SECONDS = 5;
   private static final int WINDOW_STEPS = 4;
   private static final int EARLY_END_SECONDS = 40;
   private static final double GENERATOR_LIMIT_PERCENT = 90;
+
+  private static final List<Figure> MAIN_FIGURES =
+      List.of(
+          Figure.cpu("CPU time", "all members", Period::cpu),
+          Figure.cpu(
+              "Without compilers",
+              "CPU time of all members",
+              period -> Math.max(0, period.cpu() - period.compilerCpu())),
+          new Figure("Wake-ups", "threads of all members", Unit.PER_SECOND, Period::wakeUps),
+          new Figure("Memory", "all members", Unit.BYTES, Period::memory),
+          Figure.time("Change to watcher", "median", period -> period.watchDelay(50)));
 
   @Option(
       names = "--clients",
@@ -82,16 +85,11 @@ sealed class QuietBench extends RoundsWorkload {
       description = "Client library to imitate: go or java [go]")
   private Library library = Library.GO;
 
-  @Option(
-      names = "--instances",
-      description = "Number of instances, each with its own lease [5000]")
-  private int instances = 5_000;
-
   @Option(names = "--watchers", description = "Number of watchers, ten per service [2000]")
   private int watchers = 2_000;
 
   @Option(names = "--rate", description = "Instance restarts per second [50]")
-  private int rate;
+  private int rate = 50;
 
   @Option(names = "--idle", description = "Time the members idle before clients connect [60s]")
   private double idleSeconds = 60;
@@ -100,13 +98,6 @@ sealed class QuietBench extends RoundsWorkload {
   private int seconds = 180;
 
   private final boolean hasFaults = this instanceof WithFaults;
-  private final Cost cost = new Cost("run", setup.run());
-  private final Latencies allLatencies = new Latencies("Event delivery to each watcher");
-
-  // By title, in the order of the report.
-  private final Map<String, Metric> metrics = new LinkedHashMap<>();
-  private final Map<String, Metric> details = new LinkedHashMap<>();
-  private final Map<String, Metric> timelines = new LinkedHashMap<>();
 
   /**
    * How the time of the load is divided. A short run has shorter steps and windows.
@@ -128,38 +119,21 @@ sealed class QuietBench extends RoundsWorkload {
     }
   }
 
-  /** Some seconds of the load. */
-  private record Step(
-      UsageMeter.Reading members,
-      UsageMeter.Reading generator,
-      long renewals,
-      Histogram latencies) {}
-
-  /** What is told of any run of steps: of each for a curve, and of several for a figure. */
-  private record Quantity(
-      String title,
-      String explanation,
-      Unit unit,
-      boolean leading,
-      ToDoubleFunction<List<Step>> of) {}
-
   QuietBench(Setup setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS);
+    super(setup, Scope.DISPOSABLE_SERVERS, 5_000);
+    latencies = new Latencies("Event delivery to each watcher");
     uses(members, turns);
     usualMembers = 3;
     turns.prefer(1);
   }
 
-  private RegistryShape shape() {
+  @Override
+  RegistryShape shape() {
     return RegistryShape.quiet(
         instances,
         watchers,
         clientCount,
         library == Library.GO ? RegistryShape.Style.GO : RegistryShape.Style.JAVA);
-  }
-
-  private int restartsPerSecond() {
-    return rate == 0 ? USUAL_RATE : rate;
   }
 
   @Override
@@ -169,16 +143,7 @@ sealed class QuietBench extends RoundsWorkload {
   }
 
   @Override
-  Section report() {
-    long stepMs = Schedule.of(seconds).stepSeconds * 1_000L;
-    return section(describe(), List.copyOf(metrics.values()))
-        .withDetails(List.copyOf(details.values()))
-        .withLatencies(allLatencies)
-        .withCurves(new Section.Curves(Map.of(), List.copyOf(timelines.values()), stepMs))
-        .withWarnings(cost.otherWork());
-  }
-
-  private String describe() {
+  String describe() {
     RegistryShape shape = shape();
     Schedule schedule = Schedule.of(seconds);
     return Text.format(
@@ -196,7 +161,7 @@ sealed class QuietBench extends RoundsWorkload {
         shape.ttlSeconds(),
         shape.watchers(),
         schedule.seconds(),
-        restartsPerSecond(),
+        rate,
         hasFaults
             ? " The leader is killed and restarted a third of the way through, and all clients"
                 + " reconnect after two thirds."
@@ -212,222 +177,111 @@ sealed class QuietBench extends RoundsWorkload {
     all.forEach(one -> one.servers().killAll());
     subject.startEmpty();
     String target = subject.name();
-    List<UsageMeter.Reading> idle = idle(subject.servers());
-    List<Step> load = new ArrayList<>();
-    double firstUs;
-    int leader;
-    Registry.Outcome outcome;
-    try (Registry registry = new Registry(subject.connector, subject.target.endpoints(), shape())) {
-      firstUs = register(registry);
-      await(registry.watch(), PATIENCE_SECONDS);
-      cost.watchMachine(subject, all, () -> serve(subject, registry, load));
-      outcome = await(registry.outcome(EVENT_PATIENCE_SECONDS), PATIENCE_SECONDS);
-      leader = subject.leader();
-      await(registry.finish(), PATIENCE_SECONDS);
+    try (RegistryScenario scenario = new RegistryScenario(this, subject)) {
+      List<Period> idle = idle(scenario);
+      await(scenario.clients.connect(scenario.shape.callsAtOnce()));
+      double registrationUs = scenario.populate();
+      Period run = serve(scenario);
+      Registry.Outcome outcome = scenario.verify(target);
+      reportLoad(target, run, subject.leader());
+      reportIdle(target, "first", idle.get(0));
+      reportIdle(target, "last", idle.get(2));
+      metrics
+          .of(Metric.time("Registration, new members", "all instances"))
+          .add(target, registrationUs);
+      metrics.of(Metric.count("Missed events", "must be 0")).add(target, (double) outcome.missed());
+      metrics
+          .of(Metric.count("Vanished instances", "expired despite renewals; must be 0"))
+          .add(target, (double) outcome.expired());
+      await(scenario.clients.finish());
     }
-    reportLoad(target, load, leader);
-    reportIdle(target, idle);
-    metric(metrics, "Registration, new members", "all instances", Unit.MICROSECONDS)
-        .add(target, firstUs);
-    metric(metrics, "Missed events", "must be 0", Unit.COUNT)
-        .add(target, (double) outcome.missed());
-    metric(metrics, "Vanished instances", "expired despite renewals; must be 0", Unit.COUNT)
-        .add(target, (double) outcome.expired());
-    warnings.addAll(outcome.warnings(target));
-    try (Registry again = new Registry(subject.connector, subject.target.endpoints(), shape())) {
-      double warmUs = register(again);
-      metric(
-              metrics,
-              "Registration, warm members",
-              "repeated after the workload",
-              Unit.MICROSECONDS)
-          .add(target, warmUs);
+    try (RegistryScenario again = new RegistryScenario(this, subject)) {
+      await(again.clients.connect(again.shape.callsAtOnce()));
+      metrics
+          .of(Metric.time("Registration, warm members", "repeated after the workload"))
+          .add(target, again.register());
     }
   }
 
-  /** Returns the use in the first and in the last seconds without clients. */
-  private List<UsageMeter.Reading> idle(LocalServers servers) throws IOException {
+  /** Returns the first seconds without clients, the middle, and the last seconds. */
+  private List<Period> idle(RegistryScenario scenario) throws IOException {
     progress.now("idle");
-    long idleMs = (long) (1_000 * idleSeconds);
-    long windowMs = Math.min(IDLE_WINDOW_SECONDS * 1_000L, idleMs / 2);
-    UsageMeter meter = new UsageMeter(servers.processes());
-    List<UsageMeter.Reading> readings = new ArrayList<>();
-    for (long ms : List.of(windowMs, idleMs - 2 * windowMs, windowMs)) {
-      Waits.pause(ms);
-      readings.add(meter.read(servers.processes()));
-    }
-    return List.of(readings.get(0), readings.get(2));
+    double window = Math.min(IDLE_WINDOW_SECONDS, idleSeconds / 2);
+    Sampler sampler = new Sampler(scenario, progress);
+    return List.of(
+        sampler.next(window), sampler.next(idleSeconds - 2 * window), sampler.next(window));
   }
 
-  /** Returns the microseconds that the registration takes over open connections. */
-  private double register(Registry registry) throws IOException {
-    progress.now("registering");
-    await(registry.connect(), PATIENCE_SECONDS);
-    long startNs = System.nanoTime();
-    await(registry.register(), PATIENCE_SECONDS);
-    return (System.nanoTime() - startNs) / 1_000.0;
-  }
-
-  /** Runs the load, adds its steps to a list, and returns their number. */
-  private int serve(Subject subject, Registry registry, List<Step> load) throws IOException {
-    LocalServers servers = subject.servers();
-    List<Long> self = List.of(ProcessHandle.current().pid());
+  private Period serve(RegistryScenario scenario) throws IOException {
+    Subject subject = scenario.cluster;
     Schedule schedule = Schedule.of(seconds);
-    int steps = schedule.steps;
-    UsageMeter meter = new UsageMeter(servers.processes());
-    UsageMeter generator = new UsageMeter(self);
-    long renewed = registry.renewed();
-    long startNs = System.nanoTime();
-    CompletableFuture<Void> restarts = registry.reregister(restartsPerSecond(), schedule.seconds());
-    for (int i = 0; i < steps; i++) {
-      if (hasFaults && i == steps / 3) {
-        int leader = subject.leader();
-        servers.kill(leader);
-        servers.startMember(leader);
-      }
-      if (hasFaults && i == 2 * steps / 3) {
-        registry.reconnect();
-      }
-      Waits.pause(
-          1_000L * schedule.stepSeconds * (i + 1) - (System.nanoTime() - startNs) / 1_000_000);
-      List<Long> pids = servers.processes();
-      subject.checkAlive();
-      long renewals = registry.renewed() - renewed;
-      renewed += renewals;
-      UsageMeter.Reading used = meter.read(pids);
-      Histogram latencies = await(registry.latencies(), PATIENCE_SECONDS);
-      load.add(new Step(used, generator.read(self), renewals, latencies));
-      double percent = totalMs(used) / used.seconds() / 10;
-      progress.now(Double.isNaN(percent) ? "" : Unit.PERCENT.format(percent) + " of a core");
-    }
-    await(restarts, PATIENCE_SECONDS);
+    stepSeconds = schedule.stepSeconds;
+    Sampler.Faults faults =
+        step -> {
+          if (hasFaults && step == schedule.steps / 3) {
+            int leader = subject.leader();
+            subject.servers().kill(leader);
+            subject.servers().startMember(leader);
+          }
+          if (hasFaults && step == 2 * schedule.steps / 3) {
+            scenario.clients.reconnect();
+          }
+        };
+    Sampler sampler = new Sampler(scenario, progress);
+    CompletableFuture<Void> restarts = scenario.clients.reregister(rate, schedule.seconds());
+    Period run = sampler.run(schedule.steps, stepSeconds, faults, cost);
+    await(restarts);
     if (hasFaults) {
       subject.awaitReturn();
     }
-    return steps;
+    return run;
   }
 
-  private void reportLoad(String target, List<Step> load, int leader) {
-    Schedule schedule = Schedule.of(seconds);
-    List<Step> early = load.subList(schedule.earlyEnd - schedule.windowSteps, schedule.earlyEnd);
-    List<Step> late = load.subList(schedule.steps - schedule.windowSteps, schedule.steps);
-    load.forEach(step -> allLatencies.add(target, step.latencies()));
-    for (Quantity quantity : quantities(leader)) {
-      String title = quantity.title();
-      Map<String, Metric> table = quantity.leading() ? metrics : details;
-      metric(table, title + ", late", quantity.explanation(), quantity.unit())
-          .add(target, quantity.of().applyAsDouble(late));
-      metric(table, title + ", early", quantity.explanation(), quantity.unit())
-          .add(target, quantity.of().applyAsDouble(early));
-      Metric curve = metric(timelines, title, quantity.explanation(), quantity.unit());
-      if (curve.values(target).isEmpty()) {
-        load.forEach(step -> curve.add(target, quantity.of().applyAsDouble(List.of(step))));
-      }
-    }
-    if (percent(load, step -> totalMs(step.generator())) > GENERATOR_LIMIT_PERCENT) {
+  private void reportLoad(String target, Period run, int leader) {
+    MAIN_FIGURES.forEach(figure -> report(metrics, figure, target, run));
+    detailFigures(leader).forEach(figure -> report(details, figure, target, run));
+    run.steps().forEach(step -> latencies.add(target, step.events()));
+    if (run.generatorCpu() > GENERATOR_LIMIT_PERCENT) {
       warnings.add(
           "The load generator saturated a core for %s and fell behind schedule.".formatted(target));
     }
   }
 
-  private List<Quantity> quantities(int leader) {
-    List<Quantity> all = new ArrayList<>();
-    all.add(cpu("CPU time", "all members", true, step -> totalMs(step.members())));
-    all.add(
-        cpu(
-            "Without compilers",
-            "CPU time of all members",
-            true,
-            step -> Math.max(0, totalMs(step.members()) - step.members().compilerMs())));
-    all.add(
-        new Quantity(
-            "Wake-ups",
-            "threads of all members",
-            Unit.PER_SECOND,
-            true,
-            run -> rate(run, step -> step.members().wakeUps())));
-    all.add(
-        new Quantity(
-            "Memory",
-            "all members",
-            Unit.BYTES,
-            true,
-            run -> run.get(run.size() - 1).members().privateKib() * 1_024.0));
-    all.add(latency("Change to watcher", "median", true, 50));
-    all.add(latency("Slowest 1 % of changes", "until a watcher receives the event", false, 99));
+  private void report(MetricTable table, Figure figure, String target, Period run) {
+    Schedule schedule = Schedule.of(seconds);
+    Period early = run.slice(schedule.earlyEnd - schedule.windowSteps, schedule.earlyEnd);
+    Period late = run.slice(schedule.steps - schedule.windowSteps, schedule.steps);
+    figure.addTo(table, figure.title() + ", late", target, late);
+    figure.addTo(table, figure.title() + ", early", target, early);
+    addTimeline(target, figure, run);
+  }
+
+  private List<Figure> detailFigures(int leader) {
+    List<Figure> all = new ArrayList<>();
+    String delivery = "until a watcher receives the event";
+    all.add(Figure.time("Slowest 1 % of changes", delivery, period -> period.watchDelay(99)));
     for (int i = 0; i < members.count(); i++) {
       int member = (leader + i) % members.count();
-      all.add(
-          cpu(
-              i == 0 ? "CPU time of the leader" : "CPU time of follower " + i,
-              "by role at the end of the run",
-              false,
-              step -> step.members().cpuMs().get(member)));
+      String title = i == 0 ? "CPU time of the leader" : "CPU time of follower " + i;
+      all.add(Figure.cpu(title, "by role at the end of the run", it -> it.memberCpu(member)));
     }
-    all.add(
-        cpu("Load generator", "the benchmark itself", false, step -> totalMs(step.generator())));
-    all.add(
-        new Quantity(
-            "Renewals", "successful", Unit.PER_SECOND, false, run -> rate(run, Step::renewals)));
+    all.add(Figure.cpu("Load generator", "the benchmark itself", Period::generatorCpu));
+    all.add(new Figure("Renewals", "successful", Unit.PER_SECOND, it -> it.rate(Step::renewals)));
     return all;
   }
 
-  private static Quantity cpu(String title, String of, boolean leading, ToDoubleFunction<Step> ms) {
-    return new Quantity(
-        title, of + ", in % of one core", Unit.PERCENT, leading, run -> percent(run, ms));
-  }
-
-  /** A run in which no event arrives counts with its length, and not as the fastest. */
-  private static Quantity latency(String title, String explanation, boolean leading, int rank) {
-    return new Quantity(
-        title,
-        explanation,
-        Unit.MICROSECONDS,
-        leading,
-        run -> {
-          Histogram all = run.get(0).latencies().copy();
-          run.stream().skip(1).forEach(step -> all.add(step.latencies()));
-          return all.getTotalCount() == 0 ? seconds(run) * 1e6 : all.getValueAtPercentile(rank);
-        });
-  }
-
-  private void reportIdle(String target, List<UsageMeter.Reading> idle) {
-    for (int i = 0; i < idle.size(); i++) {
-      UsageMeter.Reading used = idle.get(i);
-      String when = i == 0 ? "at first" : "at last";
-      String explanation =
-          Text.format(
-              "all members, in the %s %.0f s without clients",
-              i == 0 ? "first" : "last", used.seconds());
-      metric(metrics, "Idle CPU time " + when, explanation, Unit.PERCENT)
-          .add(target, totalMs(used) / used.seconds() / 10);
-      metric(details, "Idle compilers " + when, explanation, Unit.PERCENT)
-          .add(target, used.compilerMs() / used.seconds() / 10);
-      metric(details, "Idle wake-ups " + when, explanation, Unit.PER_SECOND)
-          .add(target, used.wakeUps() / used.seconds());
-      metric(details, "Idle memory " + when, explanation, Unit.BYTES)
-          .add(target, used.privateKib() * 1_024.0);
-    }
-  }
-
-  private static Metric metric(
-      Map<String, Metric> in, String title, String explanation, Unit unit) {
-    return in.computeIfAbsent(title, absent -> new Metric(title, explanation, unit, false));
-  }
-
-  private static double percent(List<Step> run, ToDoubleFunction<Step> ms) {
-    return rate(run, ms) / 10;
-  }
-
-  private static double rate(List<Step> run, ToDoubleFunction<Step> count) {
-    return run.stream().mapToDouble(count).sum() / seconds(run);
-  }
-
-  private static double seconds(List<Step> run) {
-    return run.stream().mapToDouble(step -> step.members().seconds()).sum();
-  }
-
-  private static double totalMs(UsageMeter.Reading used) {
-    return used.cpuMs().stream().mapToDouble(ms -> ms).sum();
+  private void reportIdle(String target, String when, Period idle) {
+    String explanation =
+        Text.format("all members, in the %s %.0f s without clients", when, idle.seconds());
+    metrics
+        .of(new Metric("Idle CPU time at " + when, explanation, Unit.PERCENT, false))
+        .add(target, idle.cpu());
+    details
+        .of(new Metric("Idle compilers at " + when, explanation, Unit.PERCENT, false))
+        .add(target, idle.compilerCpu());
+    details
+        .of(new Metric("Idle wake-ups at " + when, explanation, Unit.PER_SECOND, false))
+        .add(target, idle.wakeUps());
+    details.of(Metric.bytes("Idle memory at " + when, explanation)).add(target, idle.memory());
   }
 }

@@ -1,10 +1,10 @@
 package io.mooring.bench;
 
+import static io.mooring.bench.RegistryScenario.await;
+
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
-import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.support.Waits;
 import java.io.IOException;
@@ -20,13 +20,10 @@ import picocli.CommandLine.Option;
     description =
         "Starts new members for each round, registers the instances of up to 100 watched services,"
             + " and then updates them at a low rate.")
-final class RegisterBench extends RoundsWorkload {
+final class RegisterBench extends RegistryPreset {
 
   private static final int CHANGES_PER_SECOND = 50;
   private static final int PATIENCE_SECONDS = 300;
-
-  @Option(names = "--instances", description = "Total number of instances [1000]")
-  private int instances = 1_000;
 
   @Option(
       names = "--watchers",
@@ -36,29 +33,23 @@ final class RegisterBench extends RoundsWorkload {
   @Option(names = "--seconds", description = "Duration of the updates after registration [3s]")
   private double seconds = 3;
 
-  private final Latencies latencies = new Latencies("Event delivery to the last watcher");
-  private final Metric register =
-      Metric.time("All instances register", "until all watchers have received them");
-  private final Metric change = Metric.time("Change to last watcher", "median");
-
   RegisterBench(Setup setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS);
+    super(setup, Scope.DISPOSABLE_SERVERS, 1_000);
     uses(members, turns);
   }
 
-  private RegistryShape shape() {
+  @Override
+  RegistryShape shape() {
     return RegistryShape.manyServices(instances, watchers, members.count());
   }
 
   @Override
-  Section report() {
-    String description =
-        Text.format(
-            "On new members, %,d instances of %d services register with one lease and one key each,"
-                + " while %,d watchers follow one service each. Then %d instances per second are"
-                + " updated.",
-            instances, shape().services(), watchers, CHANGES_PER_SECOND);
-    return section(description, List.of(register, change)).withLatencies(latencies);
+  String describe() {
+    return Text.format(
+        "On new members, %,d instances of %d services register with one lease and one key each,"
+            + " while %,d watchers follow one service each. Then %d instances per second are"
+            + " updated.",
+        instances, shape().services(), watchers, CHANGES_PER_SECOND);
   }
 
   @Override
@@ -66,23 +57,27 @@ final class RegisterBench extends RoundsWorkload {
     Subject.awaitRest(all);
     subject.startEmpty();
     String target = subject.name();
-    try (Registry registry = new Registry(subject.connector, subject.target.endpoints(), shape())) {
-      Waits.await(registry.connect(), PATIENCE_SECONDS);
-      Waits.await(registry.watch(), PATIENCE_SECONDS);
+    try (RegistryScenario scenario = new RegistryScenario(this, subject)) {
+      Registry registry = scenario.clients;
+      await(registry.connect(scenario.shape.callsAtOnce()));
+      await(registry.watch());
       long startNs = System.nanoTime();
-      Waits.await(registry.register(), PATIENCE_SECONDS);
+      await(registry.register());
       awaitWatchers(registry);
-      register.add(target, (System.nanoTime() - startNs) / 1_000.0);
+      metrics
+          .of(Metric.time("All instances register", "until all watchers have received them"))
+          .add(target, RegistryScenario.microsSince(startNs));
       Waits.await(registry.change(CHANGES_PER_SECOND, seconds), seconds + PATIENCE_SECONDS);
       Histogram samples = awaitWatchers(registry);
       latencies.add(target, samples);
-      change.add(target, (double) samples.getValueAtPercentile(50));
+      metrics
+          .of(Metric.time("Change to last watcher", "median"))
+          .add(target, (double) samples.getValueAtPercentile(50));
     }
   }
 
   private static Histogram awaitWatchers(Registry registry) throws IOException {
-    Registry.Outcome outcome =
-        Waits.await(registry.outcome(PATIENCE_SECONDS), 2 * PATIENCE_SECONDS);
+    Registry.Outcome outcome = await(registry.outcome(PATIENCE_SECONDS));
     if (outcome.missed() > 0) {
       throw new IOException(Text.format("watchers missed %,d events", outcome.missed()));
     }

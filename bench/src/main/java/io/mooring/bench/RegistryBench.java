@@ -1,16 +1,15 @@
 package io.mooring.bench;
 
-import static io.mooring.bench.support.Waits.await;
+import static io.mooring.bench.RegistryScenario.await;
+import static io.mooring.bench.RegistryScenario.microsSince;
 
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
-import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.LocalServers;
-import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.Recipients;
+import io.mooring.bench.target.UsageMeter;
 import java.io.IOException;
 import java.util.List;
 import org.HdrHistogram.Histogram;
@@ -30,7 +29,7 @@ import picocli.CommandLine.Option;
             + " them at once, and then a tenth stop renewing. With --members 3, the leader is"
             + " killed halfway through. Counts missed events and late expirations. Clients always"
             + " use all members.")
-final class RegistryBench extends RoundsWorkload {
+final class RegistryBench extends RegistryPreset {
 
   private static final int CHANGES_PER_SECOND = 50;
   private static final int PART_SECONDS = 6;
@@ -38,66 +37,55 @@ final class RegistryBench extends RoundsWorkload {
   /** The changes of a release are open calls of one connection. */
   private static final int MAX_RELEASED = 8_000;
 
-  private static final int PATIENCE_SECONDS = 30;
-  private static final int REGISTER_SECONDS = 300;
-
-  @Option(names = "--instances", description = "Number of instances in the service [1000]")
-  private int instances = 1_000;
-
   @Option(
       names = "--watchers",
       description = "Number of watchers, each following all instances [200]")
   private int watchers = 200;
 
-  private final Latencies latencies = new Latencies("Event delivery to the last watcher");
-  private final Metric last = Metric.time("Change to last watcher", "median");
+  private final Metric last = metrics.of(Metric.time("Change to last watcher", "median"));
   private final Metric slowest =
-      Metric.time("Slowest 1 % of changes", "until the last watcher receives the event");
+      metrics.of(
+          Metric.time("Slowest 1 % of changes", "until the last watcher receives the event"));
   private final Metric register =
-      Metric.time("All instances register", "one lease and one key each");
-  private final Metric renewals = Metric.rate("Renewals", "successful, from the deploy onward");
+      metrics.of(Metric.time("All instances register", "one lease and one key each"));
+  private final Metric renewals =
+      metrics.of(Metric.rate("Renewals", "successful, from the deploy onward"));
   private final Metric late =
-      Metric.time(
-          "Slowest 1 % of expiries",
-          "from the end of a dead instance's TTL until the first watcher is notified");
-  private final Metric cpu = Metric.time("CPU time", "all members, for the whole scenario");
-  private final Metric missed = Metric.count("Events that a watcher missed", "");
-  private final Metric expired = Metric.count("Instances that vanished although renewed", "");
+      metrics.of(
+          Metric.time(
+              "Slowest 1 % of expiries",
+              "from the end of a dead instance's TTL until the first watcher is notified"));
+  private final Metric cpu =
+      metrics.of(Metric.time("CPU time", "all members, for the whole scenario"));
+  private final Metric missed = details.of(Metric.count("Events that a watcher missed", ""));
+  private final Metric expired =
+      details.of(Metric.count("Instances that vanished although renewed", ""));
 
   RegistryBench(Setup setup) {
-    super(setup, Scope.ANY_SERVER);
+    super(setup, Scope.ANY_SERVER, 1_000);
     uses(store, members, turns);
   }
 
   @Override
-  Section report() {
-    List<Metric> metrics = List.of(last, slowest, register, renewals, late, cpu);
-    String description =
-        Text.format(
-            "%,d instances have a lease TTL of %d s, and %,d watchers follow all of them. There are"
-                + " %d updates per second, and a deploy changes %,d instances at once%s. Finally,"
-                + " %,d instances stop renewing. The store also holds %s.%s",
-            instances,
-            ttlSeconds(),
-            watchers,
-            CHANGES_PER_SECOND,
-            released(),
-            members.count() > 2 ? ". The leader is killed halfway through" : "",
-            dying(),
-            store.data().describe(),
-            Recipients.ALL.describe(cluster.size()));
-    return section(description, metrics)
-        .withDetails(List.of(missed, expired))
-        .withLatencies(latencies);
+  RegistryShape shape() {
+    return RegistryShape.oneService(instances, watchers);
   }
 
-  /** A lease that the release or the new leader has harmed ends only after its TTL. */
-  private int lastPartSeconds() {
-    return ttlSeconds() * 3 / 2;
-  }
-
-  private int ttlSeconds() {
-    return RegistryShape.oneService(instances, 1).ttlSeconds();
+  @Override
+  String describe() {
+    return Text.format(
+        "%,d instances have a lease TTL of %d s, and %,d watchers follow all of them. There are"
+            + " %d updates per second, and a deploy changes %,d instances at once%s. Finally,"
+            + " %,d instances stop renewing. The store also holds %s.%s",
+        instances,
+        shape().ttlSeconds(),
+        watchers,
+        CHANGES_PER_SECOND,
+        released(),
+        members.count() > 2 ? ". The leader is killed halfway through" : "",
+        dying(),
+        store.data().describe(),
+        Recipients.ALL.describe(cluster.size()));
   }
 
   private int released() {
@@ -111,47 +99,43 @@ final class RegistryBench extends RoundsWorkload {
   @Override
   void turn(Subject subject, List<Subject> all) throws IOException {
     String target = subject.name();
-    Registry registry =
-        new Registry(subject.connector, subject.target.endpoints(), instances, watchers);
-    double cpuBeforeMs = subject.target.usage().cpuMs();
-    long startNs = System.nanoTime();
-    await(registry.register(), REGISTER_SECONDS);
-    register.add(target, (System.nanoTime() - startNs) / 1_000.0);
-    await(registry.watch(), REGISTER_SECONDS);
-    await(registry.change(CHANGES_PER_SECOND, PART_SECONDS), 2 * PART_SECONDS);
-    registry.deploy(released());
-    int killed = -1;
-    double killedCpuMs = 0;
-    if (members.count() > 2 && subject.target instanceof LocalServers servers) {
-      killed = subject.leader();
-      killedCpuMs = ProcessUsage.of(List.of(servers.processes().get(killed))).cpuMs();
-      servers.kill(killed);
+    try (RegistryScenario scenario = new RegistryScenario(this, subject)) {
+      Registry registry = scenario.clients;
+      UsageMeter meter = new UsageMeter(subject.target.processes());
+      register.add(target, scenario.populate());
+      await(registry.change(CHANGES_PER_SECOND, PART_SECONDS));
+      registry.deploy(released());
+      int killed = -1;
+      double cpuMs = 0;
+      if (members.count() > 2 && subject.target instanceof LocalServers servers) {
+        killed = subject.leader();
+        cpuMs = meter.read(servers.processes()).totalCpuMs(); // while the leader is alive
+        servers.kill(killed);
+      }
+      long renewedBefore = registry.renewed();
+      long releasedNs = System.nanoTime();
+      // A lease that the deploy or the new leader has harmed expires only after its TTL.
+      int seconds = scenario.shape.ttlSeconds() * 3 / 2;
+      await(registry.change(CHANGES_PER_SECOND, seconds));
+      renewals.add(target, (registry.renewed() - renewedBefore) * 1e6 / microsSince(releasedNs));
+      Registry.Outcome outcome = scenario.verify(target);
+      Histogram expiries = await(registry.die(dying(), RegistryScenario.LOSS_TIMEOUT_SECONDS));
+      if (expiries.getTotalCount() > 0) {
+        late.add(target, (double) expiries.getValueAtPercentile(99));
+      }
+      await(registry.finish());
+      if (!subject.target.processes().isEmpty()) {
+        cpu.add(target, 1_000 * (cpuMs + meter.read(subject.target.processes()).totalCpuMs()));
+      }
+      if (killed >= 0) {
+        subject.servers().startMember(killed);
+        subject.awaitReturn();
+      }
+      latencies.add(target, outcome.latencies());
+      last.add(target, (double) outcome.latencies().getValueAtPercentile(50));
+      slowest.add(target, (double) outcome.latencies().getValueAtPercentile(99));
+      missed.add(target, (double) outcome.missed());
+      expired.add(target, (double) outcome.expired());
     }
-    int seconds = lastPartSeconds();
-    long renewedBefore = registry.renewed();
-    long releasedNs = System.nanoTime();
-    await(registry.change(CHANGES_PER_SECOND, seconds), 2 * seconds);
-    renewals.add(
-        target, (registry.renewed() - renewedBefore) * 1e9 / (System.nanoTime() - releasedNs));
-    Registry.Outcome outcome = await(registry.outcome(PATIENCE_SECONDS), REGISTER_SECONDS);
-    Histogram expiries = await(registry.die(dying(), PATIENCE_SECONDS), REGISTER_SECONDS);
-    if (expiries.getTotalCount() > 0) {
-      late.add(target, (double) expiries.getValueAtPercentile(99));
-    }
-    await(registry.finish(), REGISTER_SECONDS);
-    double cpuMs = subject.target.usage().cpuMs() + killedCpuMs - cpuBeforeMs;
-    if (killed >= 0 && subject.target instanceof LocalServers servers) {
-      servers.startMember(killed);
-      subject.awaitReturn();
-    }
-    latencies.add(target, outcome.latencies());
-    last.add(target, (double) outcome.latencies().getValueAtPercentile(50));
-    slowest.add(target, (double) outcome.latencies().getValueAtPercentile(99));
-    missed.add(target, (double) outcome.missed());
-    expired.add(target, (double) outcome.expired());
-    if (!subject.target.processes().isEmpty()) {
-      cpu.add(target, cpuMs * 1_000.0);
-    }
-    warnings.addAll(outcome.warnings(target));
   }
 }

@@ -85,9 +85,7 @@ final class RollingBench extends RoundsWorkload {
   /** Returns the time of its end. */
   private long restartAll(Subject subject) throws IOException {
     for (int member = 0; member < members.count(); member++) {
-      subject.servers().stop(member);
-      subject.servers().startMember(member);
-      subject.awaitReady(LONGEST_SECONDS, /* isEmpty= */ false);
+      new RoutineWork(subject).restart(member);
       subject.load().spread();
       Waits.pause(1_000L * PAUSE_SECONDS);
     }

@@ -1,7 +1,6 @@
 package io.mooring.bench;
 
-import static io.mooring.bench.ProductionRegistry.PATIENCE_SECONDS;
-import static io.mooring.bench.support.Waits.await;
+import static io.mooring.bench.RegistryScenario.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
@@ -15,20 +14,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** What an operator does to a running registry. Each method waits until that is over. */
-record RoutineWork(ProductionRegistry registry) {
+record RoutineWork(Subject cluster) {
 
   private static final int PROBE_PAUSE_MS = 100;
 
-  private Subject cluster() {
-    return registry.cluster;
-  }
-
   private LocalServers servers() {
-    return cluster().servers();
+    return cluster.servers();
   }
 
   void saveBackup(int member) throws IOException {
-    await(maintain(servers().endpoints().get(member), "Snapshot"), PATIENCE_SECONDS);
+    await(maintain(servers().endpoints().get(member), "Snapshot"));
   }
 
   /** Restarts a member as a supervisor does, with further flags from now on. */
@@ -52,7 +47,7 @@ record RoutineWork(ProductionRegistry registry) {
   private void start(int member, String... flags) throws IOException {
     servers().addFlags(member, List.of(flags));
     servers().startMember(member);
-    cluster().awaitReady(PATIENCE_SECONDS, /* isEmpty= */ false);
+    cluster.awaitReady(RegistryScenario.TIMEOUT_SECONDS, /* isEmpty= */ false);
   }
 
   /** Compacts, and waits until every engine has freed that history. */
@@ -60,7 +55,7 @@ record RoutineWork(ProductionRegistry registry) {
     var request = CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
     for (Endpoint member : servers().endpoints()) {
       try {
-        await(cluster().admin.send(member, "/etcdserverpb.KV/Compact", request), PATIENCE_SECONDS);
+        await(cluster.admin.send(member, "/etcdserverpb.KV/Compact", request));
       } catch (IOException e) {
         // A member waits for its engine before it says so.
         if (!String.valueOf(e.getMessage()).contains("has been compacted")) {
@@ -86,19 +81,17 @@ record RoutineWork(ProductionRegistry registry) {
       await(
           Waits.all(
               members.stream()
-                  .map(member -> cluster().admin.send(member, "/etcdserverpb.KV/Put", put))
-                  .toList()),
-          PATIENCE_SECONDS);
+                  .map(member -> cluster.admin.send(member, "/etcdserverpb.KV/Put", put))
+                  .toList()));
       slowestNs = Math.max(slowestNs, System.nanoTime() - beganNs);
       Waits.pause(PROBE_PAUSE_MS);
     } while (!all.isDone());
-    await(all, PATIENCE_SECONDS);
+    await(all);
     return slowestNs / 1e3;
   }
 
   private CompletableFuture<?> maintain(Endpoint member, String method) {
-    return cluster()
-        .admin
-        .send(member, "/etcdserverpb.Maintenance/" + method, Empty.getDefaultInstance());
+    return cluster.admin.send(
+        member, "/etcdserverpb.Maintenance/" + method, Empty.getDefaultInstance());
   }
 }

@@ -254,6 +254,8 @@ class PlanTest {
         .contains("1,000 clients", "5 of 250 services", "500 per second", "180 to 240 s");
     assertThat(usual.steps.get(0).workloads().get(0).turns.rounds()).isOne();
 
+    assertThat(sections(parse("fleet --normal-load --rate 0")).get(0).description())
+        .contains("500 per second");
     Plan given = parse("fleet --rounds 2 --normal-load --warm-up 20 --seconds 10 --rate 70");
     assertThat(given.ignored).isEmpty();
     assertThat(sections(given).get(0).description()).contains("70 per second", "20 to 30 s");

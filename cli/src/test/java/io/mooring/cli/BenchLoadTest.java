@@ -237,7 +237,8 @@ class BenchLoadTest {
   @Test
   void everyWatcherOfTheRegistrySeesEveryChangeAndDeadInstancesExpire() {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
-    Registry registry = new Registry(connector, List.of(endpoint), 50, 10);
+    Registry registry =
+        new Registry(connector, List.of(endpoint), RegistryShape.oneService(50, 10));
     registry.register().join();
     registry.watch().join();
     registry.deploy(20);
@@ -258,7 +259,7 @@ class BenchLoadTest {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
     RegistryShape shape = new RegistryShape(100, 5, 20, 6, style, 6, "/services/s%d/", 200, 0, 8);
     Registry registry = new Registry(connector, List.of(endpoint, endpoint, endpoint), shape);
-    registry.connect().join();
+    registry.connect(8).join();
     registry.register().join();
     registry.watch().join();
     registry.reregister(10, 1).join();
@@ -289,7 +290,7 @@ class BenchLoadTest {
     assertThat(registry.outcome(30).join().warnings("member")).isEmpty();
     assertThat(registry.latencies().join().getTotalCount())
         .as("each replacement reaches the 20 watchers of its service")
-        .isEqualTo(20 * registry.calls().join().reregistered());
+        .isEqualTo(20 * registry.outcome(0).join().replaced());
     registry.finish().join();
   }
 

@@ -40,7 +40,6 @@ public final class FanOut implements AutoCloseable {
   private static final int MOST_CONNECTIONS = 200;
   private static final int WAIT_SECONDS = 60;
   private static final long LONGEST_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
-  private static final long SHORTEST_SLEEP_NS = 50_000;
   private static final int TICK_MS = 5;
 
   private final EventLoop loop;
@@ -79,9 +78,9 @@ public final class FanOut implements AutoCloseable {
   }
 
   private static final class Phase {
-    final double gapNs;
+    final boolean hasFixedRate;
     final long startNs = System.nanoTime();
-    final long endNs;
+    final Pacer arrivals;
     final int firstChange;
     final long eventsBefore;
     final Histogram first = Recorder.newHistogram();
@@ -90,8 +89,8 @@ public final class FanOut implements AutoCloseable {
     boolean ended;
 
     Phase(double ratePerSecond, double seconds, int firstChange, long eventsBefore) {
-      this.gapNs = ratePerSecond > 0 ? 1e9 / ratePerSecond : 0;
-      this.endNs = startNs + (long) (seconds * 1e9);
+      this.hasFixedRate = ratePerSecond > 0;
+      this.arrivals = Pacer.even(ratePerSecond, startNs, (long) (seconds * 1e9));
       this.firstChange = firstChange;
       this.eventsBefore = eventsBefore;
     }
@@ -161,7 +160,8 @@ public final class FanOut implements AutoCloseable {
           phase = next;
           underWay = 0;
           loop.schedule(() -> end(next), (long) (seconds * 1e9), TimeUnit.NANOSECONDS);
-          changeWhenDue(next);
+          next.arrivals.poll(loop, () -> next.ended, () -> sendDue(next));
+          fillWindow(next);
         });
     Load.follow(
         next.done,
@@ -176,28 +176,16 @@ public final class FanOut implements AutoCloseable {
     return groups.stream().mapToLong(WatcherGroup::events).sum();
   }
 
-  /** Starts the changes whose time has come, and under full load as many as there may be. */
-  private void changeWhenDue(Phase now) {
-    if (now.ended) {
-      return;
+  private void sendDue(Phase now) {
+    while (now.arrivals.isDue(System.nanoTime())) {
+      change(now.arrivals.take());
     }
-    if (now.gapNs == 0) {
-      while (underWay < WINDOW) {
-        change(System.nanoTime());
-      }
-      return;
-    }
-    long dueNs = nextNs(now);
-    while (dueNs - System.nanoTime() <= 0 && dueNs - now.endNs < 0) {
-      change(dueNs);
-      dueNs = nextNs(now);
-    }
-    long sleepNs = Math.max(SHORTEST_SLEEP_NS, dueNs - System.nanoTime());
-    loop.schedule(() -> changeWhenDue(now), sleepNs, TimeUnit.NANOSECONDS);
   }
 
-  private long nextNs(Phase now) {
-    return now.startNs + (long) ((changes.size() - now.firstChange) * now.gapNs);
+  private void fillWindow(Phase now) {
+    while (!now.hasFixedRate && !now.ended && underWay < WINDOW) {
+      change(System.nanoTime());
+    }
   }
 
   private void change(long intendedNs) {
@@ -243,18 +231,13 @@ public final class FanOut implements AutoCloseable {
       Recorder.record(now.first, change.intendedNs, change.firstNs);
       Recorder.record(now.last, change.intendedNs, change.lastNs);
       underWay--;
-      if (now.gapNs == 0) {
-        changeWhenDue(now);
-      }
+      fillWindow(now);
     }
   }
 
   private void end(Phase now) {
     if (!now.ended) {
-      if (now.gapNs > 0) {
-        // The event loop may be late for the last changes.
-        changeWhenDue(now);
-      }
+      sendDue(now); // the event loop may be late for the last changes
       now.ended = true;
       long events = events() - now.eventsBefore;
       awaitWatchers(now, events, System.nanoTime() + LONGEST_WAIT_NS);

@@ -31,32 +31,16 @@ public final class KeyWatchers implements AutoCloseable {
     for (int i = 0; i < Math.min(count, MOST_CONNECTIONS); i++) {
       links.add(new Link(connector, loop, members, i));
     }
-    Accepted[] accepted = new Accepted[count];
     for (int i = 0; i < count; i++) {
-      accepted[i] = new Accepted();
       ByteString from = space.key((int) ((long) space.count() * i / count));
       ByteString to = space.key((int) ((long) space.count() * (i + 1) / count));
-      watchers.add(new Watcher(links.get(i % links.size()), from, to, accepted[i]));
+      watchers.add(new Watcher(links.get(i % links.size()), from, to, null));
     }
-    loop.execute(() -> watchers.forEach(watcher -> watcher.startAt(revision)));
     try {
-      Waits.await(CompletableFuture.allOf(accepted), WAIT_SECONDS);
+      Waits.await(Watcher.startAll(watchers, loop, revision), WAIT_SECONDS);
     } catch (IOException e) {
       close();
       throw e;
-    }
-  }
-
-  private static final class Accepted extends CompletableFuture<Boolean>
-      implements Watcher.Observer {
-    @Override
-    public void accepted() {
-      complete(true);
-    }
-
-    @Override
-    public boolean valuesAreNumbered() {
-      return false;
     }
   }
 

@@ -44,7 +44,7 @@ public final class Programs implements AutoCloseable {
    * @return how many have
    */
   public CompletableFuture<Integer> connect(IntPredicate more) {
-    return run(more, Programs::watch);
+    return run(more, this::watch);
   }
 
   /** Like {@link #connect}, but each program first logs in, and lists its services. */
@@ -84,13 +84,10 @@ public final class Programs implements AutoCloseable {
         .toList();
   }
 
-  private static CompletableFuture<Void> watch(Link link, List<String> prefixes) {
-    Acceptances observer = new Acceptances();
-    Watcher watcher = new Watcher(link, prefixes.get(0), observer);
-    prefixes.stream().skip(1).forEach(prefix -> watcher.add(prefix, observer));
-    watcher.start();
-    link.flush();
-    return observer.all;
+  private CompletableFuture<Void> watch(Link link, List<String> prefixes) {
+    Watcher watcher = new Watcher(link, prefixes.get(0), null);
+    prefixes.stream().skip(1).forEach(prefix -> watcher.add(prefix, null));
+    return Watcher.startAll(List.of(watcher), Runnable::run, 0);
   }
 
   /** Ends the programs that still run, whose futures then never complete. */
@@ -101,22 +98,5 @@ public final class Programs implements AutoCloseable {
           closed = true;
           running.forEach(Link::close);
         });
-  }
-
-  private static final class Acceptances implements Watcher.Observer {
-    final CompletableFuture<Void> all = new CompletableFuture<>();
-    private int count;
-
-    @Override
-    public void accepted() {
-      if (++count == SERVICES) {
-        all.complete(null);
-      }
-    }
-
-    @Override
-    public boolean valuesAreNumbered() {
-      return false;
-    }
   }
 }

@@ -1,6 +1,5 @@
 package io.mooring.bench.load;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import com.google.protobuf.ByteString;
@@ -28,7 +27,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.LongConsumer;
-import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 
@@ -66,54 +64,40 @@ public final class Registry implements AutoCloseable {
   private final Histogram toEach = Recorder.newHistogram();
   private final Histogram toLast = Recorder.newHistogram();
   private final Histogram expiries = Recorder.newHistogram();
-  private final CompletableFuture<Void> watching = new CompletableFuture<>();
   private CompletableFuture<Void> settled = new CompletableFuture<>();
-  private int acceptedWatchers;
+  private volatile boolean watching;
   private long unseenEvents;
   private long changes;
   private long reregistered;
   private boolean closed;
 
   /**
-   * What the watchers saw.
+   * What the clients have seen so far.
    *
    * @param latencies microseconds from the intended time of each change until the last watcher has
    *     it, since the last outcome
    * @param missed events that a watcher never got
    * @param expired instances that vanished although their leases were renewed
+   * @param replaced instances that have registered again
+   * @param rejected attempts that a member rejected, for lack of space or because of overload
+   * @param reason the reason for one of those
    */
-  public record Outcome(Histogram latencies, long missed, long expired) {
+  public record Outcome(
+      Histogram latencies, long missed, long expired, long replaced, long rejected, String reason) {
 
-    /** Returns a warning if anything was lost. */
+    /** Returns warnings if anything was lost or rejected. */
     public List<String> warnings(String target) {
-      String format =
-          "%s: watchers missed %,d events, and %,d instances expired despite being renewed.";
-      return missed + expired == 0
-          ? List.of()
-          : List.of(Text.format(format, target, missed, expired));
+      List<String> all = new ArrayList<>();
+      if (missed + expired != 0) {
+        String format =
+            "%s: watchers missed %,d events, and %,d instances expired despite being renewed.";
+        all.add(Text.format(format, target, missed, expired));
+      }
+      if (rejected > 0) {
+        all.add(Text.format("%s: %,d requests were rejected: %s", target, rejected, reason));
+      }
+      return all;
     }
-  }
-
-  /**
-   * What has become of the calls so far.
-   *
-   * @param reregistered instances that have registered anew
-   * @param refused attempts that a member has refused, for lack of space or for overload
-   * @param reason that of one of them
-   */
-  public record Calls(long reregistered, long refused, String reason) {
-
-    /** Returns a warning if anything was refused. */
-    public List<String> warnings(String target) {
-      return refused == 0
-          ? List.of()
-          : List.of(Text.format("%s: %,d requests were rejected: %s", target, refused, reason));
-    }
-  }
-
-  /** Creates the clients of {@link RegistryShape#oneService}. */
-  public Registry(Connector connector, List<Endpoint> members, int instances, int watcherCount) {
-    this(connector, members, RegistryShape.oneService(instances, watcherCount));
   }
 
   /** Creates clients that connect when they need to. */
@@ -162,12 +146,7 @@ public final class Registry implements AutoCloseable {
     }
   }
 
-  /** Opens all connections. The future fails if one cannot be opened. */
-  public CompletableFuture<Void> connect() {
-    return connect(shape.callsAtOnce());
-  }
-
-  /** Like {@link #connect()}, with so many handshakes at a time. */
+  /** Opens all connections, so many at a time. The future fails if one cannot be opened. */
   public CompletableFuture<Void> connect(int atOnce) {
     return new Lanes(i -> i < allLinks.size(), i -> allLinks.get(i).connect()).start(atOnce, loop);
   }
@@ -199,12 +178,7 @@ public final class Registry implements AutoCloseable {
 
   /** Starts all watchers. The future completes when the server has accepted each of them. */
   public CompletableFuture<Void> watch() {
-    loop.execute(
-        () -> {
-          watchers.forEach(Watcher::start);
-          allLinks.forEach(Link::flush);
-        });
-    return watching;
+    return Watcher.startAll(watchers, loop, 0).thenRun(() -> watching = true);
   }
 
   /** Changes instances at a fixed rate for some time; the future completes at its end. */
@@ -246,27 +220,29 @@ public final class Registry implements AutoCloseable {
   public CompletableFuture<Void> redeploy(int perSecond, BooleanSupplier ended) {
     int half = Math.max(1, shape.instances() / 2);
     AtomicLong waves = new AtomicLong();
-    return atRate(
-        WAVES_PER_SECOND,
-        count -> ended.getAsBoolean(),
-        intendedNs -> {
-          // The remainder of the rate is spread over the waves of a second.
-          long size = (perSecond + waves.getAndIncrement() % WAVES_PER_SECOND) / WAVES_PER_SECOND;
-          for (long i = 0; i < size; i++) {
-            reregisterIfIdle(nextInstance() % half);
-          }
-        });
+    return Pacer.even(WAVES_PER_SECOND, System.nanoTime(), Long.MAX_VALUE)
+        .forEach(
+            loop,
+            () -> closed || ended.getAsBoolean(),
+            intendedNs -> {
+              // The remainder of the rate is spread over the waves of a second.
+              long size =
+                  (perSecond + waves.getAndIncrement() % WAVES_PER_SECOND) / WAVES_PER_SECOND;
+              for (long i = 0; i < size; i++) {
+                reregisterIfIdle(nextInstance() % half);
+              }
+            });
   }
 
   private void reregisterIfIdle(int instance) {
     if (!reregistering.get(instance)) {
-      var unused = reregister(instance);
+      var unused = replace(instance, this::delete);
     }
   }
 
   /** Restarts instances as fast as the members answer, and returns how many. */
   public CompletableFuture<Integer> reregisterAtOnce(IntPredicate more) {
-    return atOnce(more, number -> reregister(nextIdle()));
+    return atOnce(more, number -> replace(nextIdle(), this::delete));
   }
 
   /** Like {@link #reregisterAtOnce}, but an instance leaves by revoking its lease. */
@@ -294,10 +270,6 @@ public final class Registry implements AutoCloseable {
       instance = nextInstance();
     }
     return instance;
-  }
-
-  private CompletableFuture<Void> reregister(int instance) {
-    return replace(instance, this::delete);
   }
 
   private CompletableFuture<Void> delete(int instance) {
@@ -340,17 +312,6 @@ public final class Registry implements AutoCloseable {
             });
   }
 
-  /** Returns what has become of the calls so far. */
-  public CompletableFuture<Calls> calls() {
-    return CompletableFuture.supplyAsync(
-        () ->
-            new Calls(
-                reregistered,
-                clients.stream().mapToLong(Link::refusals).sum(),
-                clients.stream().map(Link::refusal).max(String::compareTo).orElse("")),
-        loop);
-  }
-
   /** Returns how many renewals have succeeded so far. */
   public long renewed() {
     return renewals.answered();
@@ -367,10 +328,14 @@ public final class Registry implements AutoCloseable {
    * @param patienceSeconds after this time, what has not arrived counts as missed
    */
   public CompletableFuture<Outcome> outcome(int patienceSeconds) {
-    return onLoop(
-        () ->
-            settle(patienceSeconds)
-                .thenApply(end -> new Outcome(take(toLast), unseenEvents, vanished.cardinality())));
+    return onLoop(() -> settle(patienceSeconds).thenApply(end -> outcome()));
+  }
+
+  private Outcome outcome() {
+    long rejected = clients.stream().mapToLong(Link::refusals).sum();
+    String reason = clients.stream().map(Link::refusal).max(String::compareTo).orElse("");
+    return new Outcome(
+        take(toLast), unseenEvents, vanished.cardinality(), reregistered, rejected, reason);
   }
 
   /**
@@ -453,7 +418,7 @@ public final class Registry implements AutoCloseable {
   }
 
   private CompletableFuture<Void> put(int instance, long intendedNs) {
-    int number = watching.isDone() ? service(instance).expect(intendedNs) : Service.UNWATCHED;
+    int number = watching ? service(instance).expect(intendedNs) : Service.UNWATCHED;
     PutRequest.Builder put =
         PutRequest.newBuilder().setKey(key(instance)).setLease(renewals.lease(instance));
     if (shape.valueBytes() == 0) {
@@ -479,31 +444,8 @@ public final class Registry implements AutoCloseable {
 
   /** Runs an action at even intervals, each at its own time, which it is given. */
   private CompletableFuture<Void> atRate(int perSecond, double seconds, LongConsumer action) {
-    return atRate(perSecond, count -> count >= Math.round(perSecond * seconds), action);
-  }
-
-  private CompletableFuture<Void> atRate(int perSecond, LongPredicate isLast, LongConsumer action) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    long startNs = System.nanoTime();
-    loop.execute(
-        new Runnable() {
-          private long count;
-
-          @Override
-          public void run() {
-            action.accept(dueNs());
-            if (isLast.test(++count) || closed) {
-              done.complete(null);
-            } else {
-              var unused = loop.schedule(this, dueNs() - System.nanoTime(), NANOSECONDS);
-            }
-          }
-
-          private long dueNs() {
-            return startNs + (long) (count * 1e9 / perSecond);
-          }
-        });
-    return done;
+    return Pacer.even(perSecond, System.nanoTime(), (long) (seconds * 1e9))
+        .forEach(loop, () -> closed, action);
   }
 
   private <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> step) {
@@ -567,13 +509,6 @@ public final class Registry implements AutoCloseable {
     @Override
     public int numberOffset() {
       return shape.hasRecords() ? RegistryShape.RECORD_START.length() : 0;
-    }
-
-    @Override
-    public void accepted() {
-      if (++acceptedWatchers == shape.watchers()) {
-        watching.complete(null);
-      }
     }
 
     @Override

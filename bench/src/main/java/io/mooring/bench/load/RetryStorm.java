@@ -52,8 +52,8 @@ public final class RetryStorm {
   private final Outcome outcome;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
   private long startNs;
-  private long lastTickNs;
-  private double dueArrivals;
+  private int second = -1;
+  private Pacer arrivals = Pacer.even(0, 0, 0);
 
   /** The attempts of each second: all, those that succeeded in it, and those of it that did not. */
   @SuppressWarnings("ArrayRecordComponent") // counters
@@ -137,12 +137,13 @@ public final class RetryStorm {
     for (int i = 0; i < MAX_PER_TICK && isOldestDue(nowNs); i++) {
       sent.remove().timeOut(nowNs);
     }
-    if (secondOf(nowNs) != secondOf(lastTickNs)) {
-      dueArrivals %= 1; // what could not be offered must not prolong the overload
+    if (secondOf(nowNs) != second) {
+      // Drops the arrivals that could not be sent, which would prolong the overload.
+      second = secondOf(nowNs);
+      arrivals = Pacer.even(rates[second], second * SECOND_NS, SECOND_NS);
     }
-    dueArrivals += rates[secondOf(nowNs)] * (nowNs - lastTickNs) / SECOND_NS;
-    lastTickNs = nowNs;
-    for (int i = 0; i < MAX_PER_TICK && dueArrivals >= 1; i++, dueArrivals--) {
+    for (int i = 0; i < MAX_PER_TICK && arrivals.isDue(nowNs); i++) {
+      arrivals.take();
       new Put().send(nowNs);
     }
     links.forEach(Link::flush);
@@ -199,9 +200,8 @@ public final class RetryStorm {
       call = null;
       long nowNs = System.nanoTime() - startNs;
       succeeded = status == OK && nowNs - sentNs < SECOND_NS;
-      int second = secondOf(nowNs);
-      if (succeeded && second < rates.length) {
-        outcome.succeeded[second]++;
+      if (succeeded && secondOf(nowNs) < rates.length) {
+        outcome.succeeded[secondOf(nowNs)]++;
       }
     }
   }

@@ -74,23 +74,17 @@ public final class Traffic {
     loop.execute(
         () -> {
           streams.forEach(KeepAlives::open);
-          scheduleAfter(System.nanoTime(), perSecond, mostInFlight);
+          var unused =
+              Pacer.poisson(perSecond, random)
+                  .forEach(
+                      loop,
+                      () -> stopped || registry.isClosed(),
+                      dueNs -> {
+                        if (inFlight < mostInFlight) {
+                          send(dueNs);
+                        }
+                      });
         });
-  }
-
-  private void scheduleAfter(long previousNs, int perSecond, int mostInFlight) {
-    long dueNs = previousNs + (long) (random.nextExponential() * 1e9 / perSecond);
-    Runnable arrival =
-        () -> {
-          if (stopped || registry.isClosed()) {
-            return;
-          }
-          if (inFlight < mostInFlight) {
-            send(dueNs);
-          }
-          scheduleAfter(dueNs, perSecond, mostInFlight);
-        };
-    var unused = loop.schedule(arrival, dueNs - System.nanoTime(), NANOSECONDS);
   }
 
   private void send(long dueNs) {

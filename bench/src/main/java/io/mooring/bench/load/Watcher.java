@@ -6,11 +6,14 @@ import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.bench.client.Connection;
 import io.mooring.bench.client.Replies;
+import io.mooring.bench.support.Waits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,21 +38,13 @@ final class Watcher implements Replies {
 
   /** Receives what a watcher sees, on its event loop. */
   interface Observer {
-    /** The server has accepted the watch; called once, also when the watcher reconnects. */
-    default void accepted() {}
-
-    /** Whether the values begin with the number of a change; if not, events are only counted. */
-    default boolean valuesAreNumbered() {
-      return true;
-    }
-
-    /** Returns the bytes of a value that come before that number. */
+    /** Returns the bytes of a value that come before the number of its change. */
     default int numberOffset() {
       return 0;
     }
 
     /** The watcher has a change that it did not have before. */
-    default void changed(int change) {}
+    void changed(int change);
 
     /** A key was deleted; the number is what follows the prefix in it, up to a hyphen. */
     default void deleted(int number) {}
@@ -58,17 +53,20 @@ final class Watcher implements Replies {
   private static final class Watch {
     final ByteString from;
     final ByteString to;
-    final Observer observer;
+    final @Nullable Observer observer;
     final BitSet seen = new BitSet();
     long nextRevision;
     boolean accepted;
 
-    Watch(ByteString from, ByteString to, Observer observer) {
+    Watch(ByteString from, ByteString to, @Nullable Observer observer) {
       this.from = from;
       this.to = to;
       this.observer = observer;
     }
   }
+
+  /** Completes when the server has accepted all watches for the first time. */
+  private final CompletableFuture<Void> accepted = new CompletableFuture<>();
 
   private final Link link;
 
@@ -81,19 +79,20 @@ final class Watcher implements Replies {
    * Creates a watcher that does not watch yet.
    *
    * @param prefix the keys to watch; it must end with a slash
+   * @param observer null if the values are not numbered, so that events are only counted
    */
-  Watcher(Link link, String prefix, Observer observer) {
+  Watcher(Link link, String prefix, @Nullable Observer observer) {
     this.link = link;
     add(prefix, observer);
   }
 
-  Watcher(Link link, ByteString from, ByteString to, Observer observer) {
+  Watcher(Link link, ByteString from, ByteString to, @Nullable Observer observer) {
     this.link = link;
     watches.add(new Watch(from, to, observer));
   }
 
   /** Adds a watch to the stream, before the start. */
-  void add(String prefix, Observer observer) {
+  void add(String prefix, @Nullable Observer observer) {
     watches.add(new Watch(ByteString.copyFromUtf8(prefix), endOf(prefix), observer));
   }
 
@@ -102,10 +101,21 @@ final class Watcher implements Replies {
     return ByteString.copyFromUtf8(prefix.substring(0, prefix.length() - 1) + '0');
   }
 
-  /** Like {@link #start}, with the events from a past revision on. */
-  void startAt(long revision) {
-    watches.forEach(watch -> watch.nextRevision = revision);
-    start();
+  /**
+   * Starts watchers on their event loop. Completes when the server has accepted all of them.
+   *
+   * @param revision of the first event; 0 for the next change
+   */
+  static CompletableFuture<Void> startAll(List<Watcher> watchers, Executor loop, long revision) {
+    loop.execute(
+        () -> {
+          for (Watcher watcher : watchers) {
+            watcher.watches.forEach(watch -> watch.nextRevision = revision);
+            watcher.start();
+          }
+          watchers.forEach(watcher -> watcher.link.flush());
+        });
+    return Waits.all(watchers.stream().map(watcher -> watcher.accepted).toList());
   }
 
   long eventCount() {
@@ -113,7 +123,7 @@ final class Watcher implements Replies {
   }
 
   /** Opens the stream, as soon as there is a connection. */
-  void start() {
+  private void start() {
     @Nullable Connection connection = link.usable();
     if (connection == null) {
       link.retry(this::start);
@@ -147,7 +157,9 @@ final class Watcher implements Replies {
     }
     if (!watch.accepted) {
       watch.accepted = true;
-      watch.observer.accepted();
+      if (watches.stream().allMatch(each -> each.accepted)) {
+        accepted.complete(null);
+      }
     }
     while (Protobuf.seek(message, EVENTS, message.writerIndex())) {
       eventCount++;
@@ -169,11 +181,12 @@ final class Watcher implements Replies {
         Protobuf.skip(message, tag);
       }
     }
-    if (deletion) {
-      watch.observer.deleted(change);
-    } else if (change >= 0 && watch.observer.valuesAreNumbered() && !watch.seen.get(change)) {
+    @Nullable Observer observer = watch.observer;
+    if (observer != null && deletion) {
+      observer.deleted(change);
+    } else if (observer != null && change >= 0 && !watch.seen.get(change)) {
       watch.seen.set(change);
-      watch.observer.changed(change);
+      observer.changed(change);
     }
   }
 
@@ -185,7 +198,7 @@ final class Watcher implements Replies {
       int tag = (int) Protobuf.readVarint(message);
       if (tag == MOD_REVISION) {
         watch.nextRevision = Protobuf.readVarint(message) + 1;
-      } else if (tag == (deleted ? KEY : VALUE)) {
+      } else if (watch.observer != null && tag == (deleted ? KEY : VALUE)) {
         int valueEnd = Protobuf.endOfField(message);
         message.skipBytes(deleted ? watch.from.size() : watch.observer.numberOffset());
         change = number(message, Math.min(valueEnd, message.readerIndex() + LONGEST_NUMBER));

@@ -31,7 +31,6 @@ final class WatcherGroup implements Watcher.Observer {
   private final Observer observer;
   private final List<Link> links = new ArrayList<>();
   private final List<Watcher> watchers = new ArrayList<>();
-  private final CompletableFuture<Void> accepted = new CompletableFuture<>();
 
   /** How many watchers have each change, by its number. */
   private int[] views = new int[1 << 10];
@@ -40,7 +39,6 @@ final class WatcherGroup implements Watcher.Observer {
   private long[] firstsNs = new long[views.length];
 
   private final AtomicLong events = new AtomicLong();
-  private int acceptedWatchers;
 
   /**
    * Creates a group that does not watch yet.
@@ -67,12 +65,7 @@ final class WatcherGroup implements Watcher.Observer {
 
   /** Starts all watchers. The future completes when the server has accepted each of them. */
   CompletableFuture<Void> start() {
-    loop.execute(
-        () -> {
-          watchers.forEach(Watcher::start);
-          links.forEach(Link::flush);
-        });
-    return accepted;
+    return Watcher.startAll(watchers, loop, 0);
   }
 
   /** Returns the events that all watchers together have received so far; for any thread. */
@@ -101,14 +94,6 @@ final class WatcherGroup implements Watcher.Observer {
   /** Ends all watchers and closes their connections. */
   void close() {
     loop.execute(() -> links.forEach(Link::close));
-  }
-
-  @Override
-  public void accepted() {
-    acceptedWatchers++;
-    if (acceptedWatchers == watchers.size()) {
-      accepted.complete(null);
-    }
   }
 
   @Override

@@ -32,7 +32,6 @@ final class Worker {
 
   private static final long LONGEST_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
   private static final long RETRY_MS = 20;
-  private static final long SHORTEST_SLEEP_NS = 50_000;
 
   private final EventLoop loop;
   private final List<Link> links = new ArrayList<>();
@@ -46,28 +45,17 @@ final class Worker {
   /** One stretch of load. */
   private static final class Phase {
     final Mix mix;
-    final double gapNs;
-    final long startNs;
-    final long endNs;
+    final boolean hasFixedRate;
+    final Pacer arrivals;
     final Recorder recorder;
     final CompletableFuture<Recorder> done = new CompletableFuture<>();
-    long arrivals;
     boolean stopped;
 
     Phase(Mix mix, double ratePerSecond, long startNs, long endNs) {
       this.mix = mix;
-      this.gapNs = ratePerSecond > 0 ? 1e9 / ratePerSecond : 0;
-      this.startNs = startNs;
-      this.endNs = endNs;
+      this.hasFixedRate = ratePerSecond > 0;
+      this.arrivals = Pacer.even(ratePerSecond, startNs, endNs - startNs);
       this.recorder = new Recorder(mix.names().size(), endNs);
-    }
-
-    boolean hasFixedRate() {
-      return gapNs > 0;
-    }
-
-    long nextArrivalNs() {
-      return startNs + (long) (arrivals * gapNs);
     }
   }
 
@@ -98,8 +86,8 @@ final class Worker {
           idle.clear();
           idle.addAll(clients);
           loop.schedule(() -> finish(next), endNs - System.nanoTime(), TimeUnit.NANOSECONDS);
-          if (next.hasFixedRate()) {
-            startDue(next);
+          if (next.hasFixedRate) {
+            next.arrivals.poll(loop, () -> next != phase || next.stopped, () -> startDue(next));
           } else {
             for (Client client = idle.poll(); client != null; client = idle.poll()) {
               client.begin(next, System.nanoTime());
@@ -137,28 +125,12 @@ final class Worker {
         });
   }
 
-  /** Starts what is due as long as clients are free, and comes back for the next. */
+  /** Starts the operations that are due, as long as clients are free. */
   private void startDue(Phase now) {
-    if (now != phase || now.stopped) {
-      return;
-    }
-    while (!idle.isEmpty() && isDue(now, System.nanoTime())) {
-      idle.remove().begin(now, takeArrival(now));
+    while (!idle.isEmpty() && now.arrivals.isDue(System.nanoTime())) {
+      idle.remove().begin(now, now.arrivals.take());
     }
     links.forEach(Link::flush);
-    long sleepNs = Math.max(SHORTEST_SLEEP_NS, now.nextArrivalNs() - System.nanoTime());
-    loop.schedule(() -> startDue(now), sleepNs, TimeUnit.NANOSECONDS);
-  }
-
-  /** A timer that is late must not start what was due after the end of the phase. */
-  private static boolean isDue(Phase now, long nowNs) {
-    return now.nextArrivalNs() - nowNs <= 0 && now.nextArrivalNs() - now.endNs < 0;
-  }
-
-  private static long takeArrival(Phase now) {
-    long intendedNs = now.nextArrivalNs();
-    now.arrivals++;
-    return intendedNs;
   }
 
   private void finish(Phase now) {
@@ -167,8 +139,8 @@ final class Worker {
     }
     now.stopped = true;
     long endNs = System.nanoTime();
-    while (now.hasFixedRate() && now.nextArrivalNs() - Math.min(endNs, now.endNs) < 0) {
-      now.recorder.unsent(now.mix.choose(random.nextLong()), takeArrival(now), endNs);
+    while (now.arrivals.isDue(endNs)) {
+      now.recorder.unsent(now.mix.choose(random.nextLong()), now.arrivals.take(), endNs);
     }
     awaitReplies(now, endNs + LONGEST_WAIT_NS);
   }
@@ -296,10 +268,10 @@ final class Worker {
     private void next(Phase now, long nowNs) {
       if (now.stopped) {
         busy = false;
-      } else if (!now.hasFixedRate()) {
+      } else if (!now.hasFixedRate) {
         begin(now, nowNs);
-      } else if (isDue(now, nowNs)) {
-        begin(now, takeArrival(now));
+      } else if (now.arrivals.isDue(nowNs)) {
+        begin(now, now.arrivals.take());
       } else {
         busy = false;
         idle.add(this);

@@ -83,6 +83,7 @@ public final class Arguments {
       String name = option.longestName();
       texts.getOrDefault(name, List.of()).forEach(text -> words.add(name + "=" + text));
     }
+    words.removeIf(word -> word.matches("--rate=[+-]?0+")); // 0 stands for the default
     try {
       for (OptionSpec option : parser.parseArgs(words.toArray(String[]::new)).matchedOptions()) {
         converted.put(option.longestName(), option.getValue());

@@ -64,7 +64,7 @@ final class Converters {
       case "--leases", "--behind" -> number(1, 100_000_000);
       case "--clients", "--watchers", "--versions" -> number(1, 100_000);
       case "--instances" -> number(1, 10_000_000);
-      case "--rate" -> number(0, 10_000_000); // 0 stands for the default
+      case "--rate" -> number(0, 10_000_000);
       case "--members" -> number(1, 7);
       case "--rounds" -> number(1, 100);
       case "--threads" -> number(1, 64);

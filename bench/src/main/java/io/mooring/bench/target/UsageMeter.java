@@ -22,7 +22,12 @@ public final class UsageMeter {
    * @param privateKib as in {@link ProcessUsage}, at the second reading
    */
   public record Reading(
-      double seconds, List<Double> cpuMs, double compilerMs, double wakeUps, double privateKib) {}
+      double seconds, List<Double> cpuMs, double compilerMs, double wakeUps, double privateKib) {
+
+    public double totalCpuMs() {
+      return cpuMs.stream().mapToDouble(ms -> ms).sum();
+    }
+  }
 
   /** Takes the first reading. */
   public UsageMeter(List<Long> pids) {

@@ -14,6 +14,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryShape;
 import io.mooring.testing.RawClient;
 import java.nio.file.Path;
 import java.util.List;
@@ -82,7 +83,8 @@ class RegistryIT {
           cluster.clientPorts().stream()
               .map(port -> new Endpoint("127.0.0.1", port, false))
               .toList();
-      Registry registry = new Registry(connector, endpoints, INSTANCES, WATCHERS);
+      Registry registry =
+          new Registry(connector, endpoints, RegistryShape.oneService(INSTANCES, WATCHERS));
       await(registry.register());
       await(registry.watch());
       during(registry, cluster, cluster::kill9, 0, cluster::restart);

@@ -1,0 +1,172 @@
+package io.mooring.bench;
+
+import static io.mooring.bench.support.Waits.during;
+
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.load.Traffic;
+import io.mooring.bench.report.Report;
+import io.mooring.bench.support.Text;
+import io.mooring.bench.support.Waits;
+import io.mooring.bench.target.LocalServers;
+import io.mooring.bench.target.Production;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Future;
+import java.util.function.ToDoubleFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A cluster and a fleet of registry clients, as every {@link RegistryPreset} runs them. The methods
+ * block, and are for the main thread.
+ */
+final class RegistryScenario implements AutoCloseable {
+
+  static final List<String> EACH_ENGINE = List.of("lmdb", "rocksdb", "memory");
+
+  /** How long a response or an event may take before it counts as lost. */
+  static final int LOSS_TIMEOUT_SECONDS = 30;
+
+  /** For a step without a fixed duration, such as registering 100,000 instances. */
+  static final int TIMEOUT_SECONDS = 1_800;
+
+  final Subject cluster;
+  final Connector connector;
+  final RegistryShape shape;
+  final Registry clients;
+  final Traffic traffic;
+  private final Workload workload;
+  private boolean ownsCluster;
+
+  /** Creates clients that connect when they need to. */
+  RegistryScenario(Workload workload, Subject cluster, Connector connector, RegistryShape shape) {
+    this.workload = workload;
+    this.cluster = cluster;
+    this.connector = connector;
+    this.shape = shape;
+    clients = new Registry(connector, cluster.target.endpoints(), shape);
+    traffic = new Traffic(clients);
+  }
+
+  RegistryScenario(RegistryPreset preset, Subject cluster) {
+    this(preset, cluster, cluster.connector, preset.shape());
+  }
+
+  /**
+   * Replaces a target's members with ones that have the production guide's settings, and populates
+   * them.
+   *
+   * @param engines one for each member
+   * @param flags for all members, in addition to those of the guide
+   */
+  static RegistryScenario production(
+      RegistryPreset preset, Subject target, List<String> engines, List<String> flags)
+      throws IOException {
+    target.servers().dismiss();
+    LocalServers servers = target.servers().variant("registry");
+    servers.secure(preset.setup.program()::makeCertificates);
+    List<List<String>> flagsByMember = new ArrayList<>();
+    for (String engine : engines) {
+      List<String> own = new ArrayList<>(Production.registryFlags());
+      own.add("--audit-log=" + servers.file("audit-" + flagsByMember.size() + ".log"));
+      own.add("--storage-engine=" + engine);
+      own.addAll(flags);
+      flagsByMember.add(own);
+    }
+    servers.start(flagsByMember);
+    RegistryScenario scenario =
+        new RegistryScenario(preset, new Subject(servers, target.connector, preset.setup));
+    scenario.ownsCluster = true;
+    try {
+      scenario.populate();
+    } catch (IOException e) {
+      scenario.close();
+      throw e;
+    }
+    return scenario;
+  }
+
+  /** Describes the members and clients of {@link #production}, for the report. */
+  static String describeProduction(RegistryShape shape) {
+    return Text.format(
+        "Three members use the production guide's settings and a %,d MiB heap each. %,d clients"
+            + " with one connection each keep %,d instances of %,d services registered, with"
+            + " %d-byte records and a lease TTL of %d s. %,d watchers follow one service each.",
+        Runtime.getRuntime().maxMemory() >> 20,
+        shape.clients(),
+        shape.instances(),
+        shape.services(),
+        shape.valueBytes(),
+        shape.ttlSeconds(),
+        shape.watchers());
+  }
+
+  static <T> T await(Future<T> step) throws IOException {
+    return Waits.await(step, TIMEOUT_SECONDS);
+  }
+
+  static double microsSince(long startNs) {
+    return (System.nanoTime() - startNs) / 1e3;
+  }
+
+  /** Registers all instances and starts the watchers. Returns the registration time, in µs. */
+  double populate() throws IOException {
+    double micros = register();
+    await(clients.watch());
+    return micros;
+  }
+
+  /** Registers all instances, and returns the microseconds that this took. */
+  double register() throws IOException {
+    workload.progress.now("registering");
+    long startNs = System.nanoTime();
+    await(clients.register());
+    return microsSince(startNs);
+  }
+
+  /** Returns how many instances are replaced per second, after a warm-up of the same length. */
+  double peakRate(double seconds) throws IOException {
+    Waits.await(clients.reregisterAtOnce(during(seconds)), seconds + TIMEOUT_SECONDS);
+    long startNs = System.nanoTime();
+    int replaced =
+        Waits.await(clients.reregisterAtOnce(during(seconds)), seconds + TIMEOUT_SECONDS);
+    return replaced * 1e6 / microsSince(startNs);
+  }
+
+  /** Waits until the watchers have all changes, and warns about anything lost or rejected. */
+  Registry.Outcome verify(String target) throws IOException {
+    Registry.Outcome outcome = await(clients.outcome(LOSS_TIMEOUT_SECONDS));
+    workload.warnings.addAll(outcome.warnings(target));
+    return outcome;
+  }
+
+  /** Returns the current metrics of a {@link #production} member by name; NaN for a missing one. */
+  ToDoubleFunction<String> metrics(int member) throws IOException {
+    Endpoint endpoint = cluster.target.endpoints().get(member);
+    Production production = Objects.requireNonNull(cluster.servers().production());
+    String page = workload.setup.program().readMetrics(endpoint, production.user());
+    return name -> {
+      Matcher line = Pattern.compile("(?m)^" + name + " (\\S+)$").matcher(page);
+      return line.find() ? Double.parseDouble(line.group(1)) : Double.NaN;
+    };
+  }
+
+  /** Lists the members in the report, as a target with this name. */
+  void listAs(String name) {
+    String version = "Mooring " + workload.setup.program().version();
+    workload.peers.add(new Report.TargetFacts(name, version, cluster.target.command()));
+  }
+
+  @Override
+  public void close() {
+    clients.close();
+    if (ownsCluster) {
+      cluster.close();
+    }
+  }
+}

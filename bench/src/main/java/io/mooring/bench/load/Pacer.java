@@ -1,0 +1,106 @@
+package io.mooring.bench.load;
+
+import io.netty.channel.EventLoop;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.DoubleSupplier;
+import java.util.function.LongConsumer;
+
+/**
+ * The arrival times of an open-loop workload. They never depend on responses, and callers measure
+ * latency from them, so a slow server cannot reduce its own load. Confined to one event loop.
+ */
+final class Pacer {
+
+  /** At high rates, one timer serves several arrivals. */
+  private static final long MIN_POLL_NS = 50_000;
+
+  private final double perSecond;
+  private final long startNs;
+  private final long lengthNs;
+  private final DoubleSupplier gaps;
+
+  /** The time of the next arrival, in mean gaps since the start. */
+  private double position;
+
+  private Pacer(double perSecond, long startNs, long lengthNs, DoubleSupplier gaps) {
+    this.perSecond = perSecond;
+    this.startNs = startNs;
+    this.lengthNs = lengthNs;
+    this.gaps = gaps;
+  }
+
+  /** Returns evenly spaced arrivals, the first of them at the start. A rate of 0 has none. */
+  static Pacer even(double perSecond, long startNs, long lengthNs) {
+    return new Pacer(perSecond, startNs, lengthNs, () -> 1);
+  }
+
+  /** Returns an endless Poisson process that starts now. */
+  static Pacer poisson(double perSecond, SplittableRandom random) {
+    Pacer pacer = new Pacer(perSecond, System.nanoTime(), Long.MAX_VALUE, random::nextExponential);
+    pacer.advance();
+    return pacer;
+  }
+
+  boolean isDue(long nowNs) {
+    return hasNext() && dueNs() - nowNs <= 0;
+  }
+
+  /** Consumes the next arrival and returns its scheduled time. */
+  long take() {
+    long dueNs = dueNs();
+    advance();
+    return dueNs;
+  }
+
+  /** Passes each arrival's scheduled time to an action. Completes after the last, or if stopped. */
+  CompletableFuture<Void> forEach(EventLoop loop, BooleanSupplier stopped, LongConsumer action) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    Runnable arrival =
+        () -> {
+          if (isDue(System.nanoTime())) {
+            action.accept(dueNs());
+            advance();
+          }
+        };
+    loop.execute(() -> repeat(loop, 0, stopped, arrival, done));
+    return done;
+  }
+
+  /** Runs a task now and whenever arrivals are due. It takes as many of them as it can send. */
+  void poll(EventLoop loop, BooleanSupplier stopped, Runnable task) {
+    repeat(loop, MIN_POLL_NS, stopped, task, new CompletableFuture<>());
+  }
+
+  private void repeat(
+      EventLoop loop,
+      long minSleepNs,
+      BooleanSupplier stopped,
+      Runnable task,
+      CompletableFuture<Void> done) {
+    if (!stopped.getAsBoolean()) {
+      task.run();
+      if (hasNext()) {
+        long sleepNs = Math.max(minSleepNs, dueNs() - System.nanoTime());
+        Runnable next = () -> repeat(loop, minSleepNs, stopped, task, done);
+        var unused = loop.schedule(next, sleepNs, TimeUnit.NANOSECONDS);
+        return;
+      }
+    }
+    done.complete(null);
+  }
+
+  private boolean hasNext() {
+    return perSecond > 0 && dueNs() - startNs < lengthNs;
+  }
+
+  private long dueNs() {
+    return startNs + (long) (position * 1e9 / perSecond);
+  }
+
+  private void advance() {
+    position += gaps.getAsDouble();
+  }
+}

@@ -1,0 +1,21 @@
+package io.mooring.bench.report;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** Metrics by title, in the order of their first use, which is their order in the report. */
+public final class MetricTable {
+
+  private final Map<String, Metric> byTitle = new LinkedHashMap<>();
+
+  /** Returns the metric that has this one's title, and adds this one if there is none. */
+  public Metric of(Metric metric) {
+    return Objects.requireNonNullElse(byTitle.putIfAbsent(metric.title, metric), metric);
+  }
+
+  public List<Metric> list() {
+    return List.copyOf(byTitle.values());
+  }
+}
