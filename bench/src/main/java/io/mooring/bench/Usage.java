@@ -68,7 +68,8 @@ public final class Usage {
       """;
 
   private static final String SIMPLE_MIXES =
-      "Workloads:\n  put, get       Write or read a key; combine them with weights, as in put=1,get=9";
+      "Workloads:\n"
+          + "  put, get       Write or read a key; combine them with weights, as in put=1,get=9";
 
   private static final String MIX =
       "Measures the throughput and latency of an operation or a mix of operations. The default"
