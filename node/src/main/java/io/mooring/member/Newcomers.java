@@ -1,6 +1,5 @@
 package io.mooring.member;
 
-import com.google.protobuf.ByteString;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.KnownCluster;
@@ -49,12 +48,7 @@ final class Newcomers {
   /** Opens a new connection, since an open one may lead to an earlier address of the host. */
   private static Future<ClusterDescription> probe(
       MemberCore core, String url, long newcomerId, long timeoutNs) {
-    NodeConfig config = core.opened.config;
-    // A newcomer of an older version runs with auto, and reveals its id only for this digest.
-    ByteString digest =
-        Newcomer.foundingDigest(AutoBootstrap.founders(config), config.cluster().token(), false);
-    DescribeCluster request =
-        DescribeCluster.newBuilder().setNewcomerId(newcomerId).setFoundingDigest(digest).build();
+    DescribeCluster request = DescribeCluster.newBuilder().setNewcomerId(newcomerId).build();
     NewcomerNetwork network = network(core);
     return network.describe(url, request, timeoutNs).andThen(answered -> network.close());
   }

@@ -138,8 +138,7 @@ final class CatalogueHttp {
         && (refusal.status() != HttpURLConnection.HTTP_NOT_FOUND || text.startsWith("mooring: "))) {
       return text.replaceFirst("^(mooring|etcdserver): ", "");
     }
-    return "the server has no catalog API: it is etcd or an older Mooring, or its catalog is"
-        + " disabled";
+    return "the server has no catalog API: it is etcd, or its catalog is disabled";
   }
 
   private static Answer call(

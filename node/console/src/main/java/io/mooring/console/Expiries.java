@@ -40,7 +40,7 @@ final class Expiries {
 
   /**
    * Returns the remaining milliseconds of those among some leases that expire first, by id and in
-   * that order. The map is empty if no leader answers, or if its release cannot.
+   * that order. The map is empty if no leader answers.
    */
   Future<Map<Long, Long>> among(CallContext context, long[] ids, int limit) {
     return ids.length == 0

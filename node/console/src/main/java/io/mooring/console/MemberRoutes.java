@@ -111,13 +111,10 @@ final class MemberRoutes {
         parts.contacts().sinceNs(memberId).ifPresent(ns -> down.put("downSeconds", ns / 1e9));
         return down;
       }
-      if (latest == null || loop.nowNs() - latestNs > MAX_AGE_NS) {
+      if (latest == null || latest.failed() || loop.nowNs() - latestNs > MAX_AGE_NS) {
         return new JsonObject().put("state", "silent");
       }
-      return latest.succeeded()
-          ? latest.result().copy().put("state", "up")
-          : new JsonObject()
-              .put("state", Inquiries.isOlderRelease(latest.cause()) ? "older" : "silent");
+      return latest.result().copy().put("state", "up");
     }
   }
 

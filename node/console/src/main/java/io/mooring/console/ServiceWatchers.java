@@ -28,7 +28,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Who watches a service, on any member. A Java client that registers a service watches that one's
@@ -77,9 +76,8 @@ public final class ServiceWatchers {
     return KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix));
   }
 
-  /** A member of an earlier release does not name the service. */
   private Future<JsonObject> streams(
-      Loop caller, Namespace namespace, @Nullable String service, List<KeyRange> keys) {
+      Loop caller, Namespace namespace, String service, List<KeyRange> keys) {
     KeyRange controls = prefix(namespace.keys().control());
     List<Future<List<WatchingStream>>> parts = new ArrayList<>();
     for (WatchHub hub : hubs) {
@@ -96,8 +94,7 @@ public final class ServiceWatchers {
             done -> {
               List<WatchingStream> all =
                   parts.stream().flatMap(part -> part.result().stream()).toList();
-              List<HttpTraffic.Watcher> overHttp =
-                  service == null ? List.of() : overHttp(new ServiceName(namespace, service));
+              List<HttpTraffic.Watcher> overHttp = overHttp(new ServiceName(namespace, service));
               List<JsonObject> rows =
                   Stream.concat(
                           all.stream().map(stream -> row(stream, namespace, keys)),

@@ -45,8 +45,8 @@ public final class ClusterCapacity {
   static final long REPORT_LIFETIME = TimeUnit.SECONDS.toNanos(10) / DiskSpace.CHECK_INTERVAL_NS;
 
   /**
-   * The capacity assumed for a member that has raised the alarm but sends no reports, as in release
-   * 0.1.0. The disk space is a quarter of what a disk has left when the alarm is raised.
+   * The capacity assumed for a member that has raised the alarm but has not reported since this one
+   * started. The disk space is a quarter of what a disk has left when the alarm is raised.
    */
   private static final MemberCapacity UNREPORTED =
       MemberCapacity.newBuilder()
@@ -70,15 +70,9 @@ public final class ClusterCapacity {
   private final AtomicLong measurements = new AtomicLong();
   private final AtomicReference<Smallest> smallest;
 
-  /** The last alarm of each member that reports no limit, by member ID. */
-  private final Map<Long, FullAt> fullAt = new ConcurrentHashMap<>();
-
   private volatile long diskLimitBytes = UNLIMITED;
 
   private record Report(MemberCapacity capacity, long atMeasurement) {}
-
-  /** The store's size when an alarm was raised, and whether the alarm is still active. */
-  private record FullAt(long bytes, boolean raised) {}
 
   /**
    * The lowest limits across all members. {@link MemberCapacity} explains the values.
@@ -306,7 +300,7 @@ public final class ClusterCapacity {
     for (Map.Entry<Long, Report> each : reports.entrySet()) {
       MemberCapacity capacity = inForce(each.getValue());
       limitsDeletes |= !capacity.getHeapResident();
-      long limitBytes = Math.max(capacity.getRevisionLimitBytes(), capacity.getRevisionBytes());
+      long limitBytes = capacity.getRevisionLimitBytes();
       if (limitBytes < heapBytes) {
         heapBytes = limitBytes;
         heapId = each.getKey();
@@ -362,9 +356,10 @@ public final class ClusterCapacity {
       return last;
     }
     return MemberCapacity.newBuilder()
-        .setRevisionBytes(Math.max(last.getRevisionLimitBytes(), last.getRevisionBytes()))
+        .setRevisionLimitBytes(last.getRevisionLimitBytes())
+        .setRevisionBytes(last.getRevisionLimitBytes())
         .setHeapResident(isOnHeap(last))
-        .setQuotaLimitBytes(Math.max(last.getIdleQuotaLimitBytes(), last.getQuotaLimitBytes()))
+        .setQuotaLimitBytes(last.getIdleQuotaLimitBytes())
         .setDiskLimitBytes(UNLIMITED)
         .build();
   }
@@ -378,8 +373,7 @@ public final class ClusterCapacity {
   }
 
   /**
-   * Returns the limit of the member that will fill up first. For a member that runs an older
-   * release, the limit is inferred from its alarm.
+   * Returns the limit of the member that will fill up first.
    *
    * @param liveBytes the store's size without history. A member that cannot hold even that counts
    *     only while its alarm is blocking writes, because until then discarding history would not
@@ -387,7 +381,6 @@ public final class ClusterCapacity {
    */
   public StoreLimit storeLimit(long liveBytes) {
     View now = view.get();
-    fullAt.keySet().removeIf(id -> now.members().get(id) == null);
     StoreLimit lowest = storeLimit(memberId, now, liveBytes);
     for (Member member : now.members().list()) {
       StoreLimit limit = storeLimit(member.getID(), now, liveBytes);
@@ -402,13 +395,7 @@ public final class ClusterCapacity {
     if (report == null) {
       return StoreLimit.NONE;
     }
-    StoreLimit limit;
-    if (report.capacity.getQuotaLimitBytes() == 0) {
-      limit = new StoreLimit(limitByAlarm(id, raised, now), id, Kind.ALARM);
-    } else {
-      fullAt.remove(id);
-      limit = reportedLimit(id, inForce(report));
-    }
+    StoreLimit limit = reportedLimit(id, inForce(report));
     return raised || limit.bytes() > liveBytes ? limit : StoreLimit.NONE;
   }
 
@@ -418,18 +405,6 @@ public final class ClusterCapacity {
     }
     Kind kind = isOnHeap(capacity) ? Kind.HEAP : Kind.QUOTA;
     return new StoreLimit(capacity.getQuotaLimitBytes(), id, kind);
-  }
-
-  /** Infers a member's limit from the store's size when that member last raised the alarm. */
-  private long limitByAlarm(long id, boolean raised, View now) {
-    FullAt known = fullAt.get(id);
-    if (known == null && !raised) {
-      return UNLIMITED;
-    }
-    long bytes =
-        known == null || (raised && !known.raised) ? StoreFigures.liveBytes(now) : known.bytes;
-    fullAt.put(id, new FullAt(bytes, raised));
-    return bytes - SpaceAlarms.freeBytesToClear(bytes);
   }
 
   /** Returns the number of members that admit writes, counting only those that have reported. */

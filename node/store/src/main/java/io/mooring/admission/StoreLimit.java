@@ -16,9 +16,7 @@ public record StoreLimit(long bytes, long memberId, Kind kind) {
      * For a heap-resident store, whose member reports only the lower of its quota and heap limit.
      */
     HEAP("the quota or the heap"),
-    DISK("the disk"),
-    /** For a member whose release reports no limit. */
-    ALARM("the last NOSPACE alarm");
+    DISK("the disk");
 
     private final String text;
 

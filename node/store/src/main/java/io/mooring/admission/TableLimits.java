@@ -43,7 +43,7 @@ public final class TableLimits {
   private static final int URL_OVERHEAD_BYTES = 48;
 
   // The limits are in units of 1/96 of the heap, because members report their revision limit, which
-  // is 32/96. Releases that don't limit these tables report it too.
+  // is 32/96.
   private static final int REVISION_UNITS = 32;
   private static final int LEASE_UNITS = 24;
   private static final int AUTH_UNITS = 6;

@@ -116,10 +116,7 @@ public final class RepairSearch {
   private Future<RepairAnswer> askHelper(long helperId) {
     return calls
         .ask(helperId, request, timeoutNs())
-        .otherwise(
-            RepairAnswer.newBuilder()
-                .setObstacle("it did not respond in time, or runs an older release")
-                .build())
+        .otherwise(RepairAnswer.newBuilder().setObstacle("it did not respond in time").build())
         .onSuccess(answer -> answered("member " + Long.toHexString(helperId), answer));
   }
 

@@ -90,7 +90,7 @@ public final class RepairService {
               .map(answer(""))
               .otherwise(answer("it has no leader"));
       case NOTHING, OPERATOR -> Future.succeededFuture(answer(""));
-      case UNRECOGNIZED -> Future.succeededFuture(answer("it runs an older release"));
+      case UNRECOGNIZED -> Future.succeededFuture(answer("it does not support this request"));
     };
   }
 

@@ -157,8 +157,7 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     }
     ClusterDescription.Builder answer = ClusterDescription.newBuilder();
     answer.setClusterId(self.clusterId()).setKnown(known).setListening(!hasListened());
-    // An initial member that runs an older release ignores the "known" field. Withholding this
-    // member's ID keeps it from bootstrapping a cluster.
+    // A member that knows of a cluster withholds its ID, so that no caller can bootstrap another.
     boolean foundsWithCaller =
         known.getClusterId() == 0 && request.getFoundingDigest().equals(self.foundingDigest());
     if (foundsWithCaller || request.getNewcomerId() == self.member().getID()) {

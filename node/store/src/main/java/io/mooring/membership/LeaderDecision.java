@@ -8,6 +8,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.PromoteMember;
 import io.mooring.api.internalpb.RemoveMember;
+import io.mooring.base.Version;
 import io.mooring.machine.cluster.MemberIds;
 import io.mooring.machine.cluster.MemberTable;
 import java.util.Collections;
@@ -119,8 +120,9 @@ public final class LeaderDecision {
       if (!answersAt(urls, newcomer, probed)) {
         return new Refuse(
             ("the leader cannot reach this member at %s; check DNS and the firewall, or stop this"
-                    + " member if it is a duplicate")
-                .formatted(String.join(",", urls)));
+                    + " member if it is a duplicate. If it is older than Mooring %s, upgrade it"
+                    + " first")
+                .formatted(String.join(",", urls), Version.OLDEST_PEER));
       }
     }
     for (Member member : facts.members.list()) {

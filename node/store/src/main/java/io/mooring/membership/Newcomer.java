@@ -47,8 +47,7 @@ public record Newcomer(
    * {@code auto} and {@code join}, so a member that is waiting for {@code mooring init} never
    * becomes part of a cluster that is bootstrapped without it.
    */
-  public static ByteString foundingDigest(
-      SortedMap<String, List<String>> founders, String token, boolean needsInit) {
+  ByteString foundingDigest() {
     return digest((needsInit ? "join" : "") + founders + token);
   }
 
@@ -72,10 +71,6 @@ public record Newcomer(
    */
   boolean isFirstFounder() {
     return isEmptyFounder() && founders.firstKey().equals(member.getName());
-  }
-
-  ByteString foundingDigest() {
-    return foundingDigest(founders, token, needsInit);
   }
 
   private static ByteString digest(String text) {

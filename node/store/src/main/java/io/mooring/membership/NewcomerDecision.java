@@ -3,6 +3,7 @@ package io.mooring.membership;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.KnownCluster;
+import io.mooring.base.Version;
 import io.mooring.machine.cluster.MemberIds;
 import io.mooring.raft.InitialEntries;
 import java.util.ArrayList;
@@ -201,11 +202,10 @@ public final class NewcomerDecision {
     }
     String waiting =
         String.format(
-            Locale.ROOT,
-            "waiting for cluster %x to have a leader with initial-cluster-state auto or join",
-            cluster.getClusterId());
+            Locale.ROOT, "waiting for cluster %x to have a leader", cluster.getClusterId());
     return missing.isEmpty()
-        ? waiting
+        ? "%s; if its members are older than Mooring %s, upgrade them first"
+            .formatted(waiting, Version.OLDEST_PEER)
         : ("%s; unreachable or without data: %s. If quorum is permanently lost, see"
                 + " docs/operate/recovery.md")
             .formatted(waiting, String.join(", ", missing));

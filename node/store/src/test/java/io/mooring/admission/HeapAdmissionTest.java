@@ -253,7 +253,7 @@ class HeapAdmissionTest extends AdmissionFixture {
   }
 
   @Test
-  void olderMembersAreToldWhatClientsHaveLeft() {
+  void otherMembersAreToldWhatClientsHaveLeft() {
     capacity =
         new ClusterCapacity(MEMBER, 64 << 20, () -> unlentBytes, SpaceQuota.NONE, this::view);
 

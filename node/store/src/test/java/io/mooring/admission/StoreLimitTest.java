@@ -42,6 +42,7 @@ class StoreLimitTest extends AdmissionFixture {
         OTHER_MEMBER,
         MemberCapacity.newBuilder()
             .setQuotaLimitBytes(quotaBytes)
+            .setIdleQuotaLimitBytes(quotaBytes)
             .setDiskLimitBytes(diskBytes)
             .build());
   }
@@ -78,23 +79,6 @@ class StoreLimitTest extends AdmissionFixture {
     apply(SpaceAlarms.command(MEMBER, AlarmAction.ACTIVATE));
     capacity.measured(UNLIMITED, false, 0);
     assertThat(capacity.storeLimit(0).bytes()).isEqualTo(150 * MIB);
-  }
-
-  @Test
-  void theLimitOfAnOlderReleaseIsLearnedFromItsAlarm() {
-    report(0, 0);
-    grow("a");
-    assertThat(capacity.storeLimit(0).bytes()).isEqualTo(160 * MIB);
-    apply(SpaceAlarms.command(OTHER_MEMBER, AlarmAction.ACTIVATE));
-    long learned = capacity.storeLimit(0).bytes();
-    assertThat(learned).isBetween(2 * MIB, 4 * MIB - 1);
-    apply(SpaceAlarms.command(OTHER_MEMBER, AlarmAction.DEACTIVATE));
-    grow("b");
-    assertThat(capacity.storeLimit(0).bytes()).isEqualTo(learned);
-    apply(SpaceAlarms.command(OTHER_MEMBER, AlarmAction.ACTIVATE));
-    assertThat(capacity.storeLimit(0).bytes()).isBetween(learned + 4 * MIB, learned + 5 * MIB);
-    report(120 * MIB, UNLIMITED);
-    assertThat(capacity.storeLimit(0).bytes()).as("after its upgrade").isEqualTo(120 * MIB);
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.Version;
 import io.mooring.membership.NewcomerDecision.Ask;
 import io.mooring.membership.NewcomerDecision.Findings;
 import io.mooring.membership.NewcomerDecision.Place;
@@ -127,7 +128,9 @@ class NewcomerDecisionTest {
     assertThat(decide(A))
         .isEqualTo(
             new Wait(
-                "waiting for cluster 7 to have a leader with initial-cluster-state auto or join"));
+                "waiting for cluster 7 to have a leader; if its members are older than Mooring "
+                    + Version.OLDEST_PEER
+                    + ", upgrade them first"));
   }
 
   @Test

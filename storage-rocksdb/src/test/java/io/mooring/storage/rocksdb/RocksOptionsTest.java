@@ -47,7 +47,7 @@ class RocksOptionsTest {
     }
   }
 
-  /** RollingUpgradeIT has the earlier releases open such files. */
+  /** StoredDataIT has the earlier releases open such files. */
   @Test
   void blocksKeepTheFormatThatARollbackNeeds() throws IOException {
     open(Map.of()).close();

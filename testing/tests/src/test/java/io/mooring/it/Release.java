@@ -2,24 +2,21 @@ package io.mooring.it;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.mooring.api.testing.Volume;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
- * The releases with which this build must stay compatible. {@code .ci/releases DIRECTORY} builds
- * their jars from the history, and {@code -Dreleases=DIRECTORY} gives them to the tests.
+ * The releases whose stored data this build must open. {@code .ci/releases DIRECTORY} builds their
+ * jars from the history, and {@code -Dreleases=DIRECTORY} gives them to the tests.
  */
 public enum Release {
 
-  /** The first with format 1 of the data directory. Its members cannot talk to later ones. */
+  /** The first with format 1 of the data directory. */
   FIRST_FORMAT("a24b5fe"),
 
-  /** The first whose backups stay readable, and whose members work with all later ones. */
+  /** The first whose backups stay readable. */
   FIRST_PROTOCOL("a915225d"),
 
   /** The first that can separate values from their keys, in format 3 of the engines. */
@@ -46,18 +43,16 @@ public enum Release {
   /** The first whose followers forward renewals on their Raft stream. It adds no format. */
   STREAMED_RENEWALS("2009057b");
 
-  /** The only release that the gate has. A test that needs another has the tag "releases". */
+  /**
+   * The only release that can share a cluster with this build, and the only one in the gate. A test
+   * that needs another has the tag "releases".
+   */
   public static final Release NEWEST = STREAMED_RENEWALS;
 
   private final String commit;
 
   Release(String commit) {
     this.commit = commit;
-  }
-
-  /** Returns this release and all later ones; in the short form, only the newest. */
-  public Stream<Release> andLater() {
-    return EnumSet.range(Volume.isShort() ? NEWEST : this, NEWEST).stream();
   }
 
   /**

@@ -53,6 +53,7 @@ class ManualLinksTest {
           "docs/operate/cluster.md",
           "docs/operate/kubernetes.md",
           "docs/operate/recovery.md",
+          "docs/operate/upgrades.md",
           "docs/reference/catalogue.md",
           "docs/reference/damage.md",
           "docs/reference/engines.md",

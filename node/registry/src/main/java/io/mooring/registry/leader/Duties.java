@@ -9,11 +9,11 @@ import java.util.function.Supplier;
 /**
  * Decides whether this member is responsible for a duty.
  *
- * <p>The leader is. But in every rollout some member leads that lacks a flag, or runs an earlier
- * release. So each member <em>offers</em> the duties that it can do, and the {@link MemberSurvey}
- * learns what the others offer. If the leader does not offer a duty, or cannot say, the connected
- * member with the lowest id that does stands in. Members that disagree about this for a moment both
- * do the work, which is safe; see {@link LeaderTask}. Any thread.
+ * <p>The leader is. But in every rollout some member leads that lacks a flag. So each member
+ * <em>offers</em> the duties that it can do, and the {@link MemberSurvey} learns what the others
+ * offer. If the leader does not offer a duty, or cannot say, the connected member with the lowest
+ * id that does stands in. Members that disagree about this for a moment both do the work, which is
+ * safe; see {@link LeaderTask}. Any thread.
  */
 public final class Duties {
 

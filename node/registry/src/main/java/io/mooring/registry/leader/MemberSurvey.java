@@ -150,7 +150,7 @@ public final class MemberSurvey {
         .get()
         .ask(root.context(), memberId, TOPIC, new JsonObject())
         .map(this::read)
-        .otherwise(MemberSurvey::withoutAnswer)
+        .otherwise(new Answer(Set.of(), "", false))
         .onSuccess(
             answer -> {
               other.answer = answer;
@@ -166,12 +166,6 @@ public final class MemberSurvey {
             .collect(Collectors.joining(", "));
     return new Answer(
         Set.copyOf(answer.texts("duties")), flags.isEmpty() ? "" : "differs in " + flags, true);
-  }
-
-  private static Answer withoutAnswer(Throwable cause) {
-    return Inquiries.isOlderRelease(cause)
-        ? new Answer(Set.of(), "runs an earlier release, which does not report its settings", true)
-        : new Answer(Set.of(), "", false);
   }
 
   private void publish() {
@@ -194,7 +188,7 @@ public final class MemberSurvey {
       danger.raise(
           differences
               + "Responses, probes and the expiry guard may vary with the member that is queried"
-              + " or is the leader. Run all members with the same release and settings.");
+              + " or is the leader. Run all members with the same settings.");
     }
   }
 

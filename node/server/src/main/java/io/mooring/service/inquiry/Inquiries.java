@@ -28,10 +28,8 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class Inquiries {
 
-  private static final WireError OLDER_RELEASE =
-      new TransportError(
-          Code.UNIMPLEMENTED,
-          "mooring: the member runs an older release that does not support this request");
+  private static final WireError UNKNOWN_TOPIC =
+      new TransportError(Code.UNIMPLEMENTED, "mooring: the member does not support this request");
   private static final WireError NO_ANSWER =
       new TransportError(Code.UNAVAILABLE, "mooring: the member is not responding");
 
@@ -152,15 +150,10 @@ public final class Inquiries {
   private Future<JsonObject> answerHere(CallContext context, String name, JsonObject arguments) {
     Topic topic = topics.get(name);
     if (topic == null) {
-      return Future.failedFuture(OLDER_RELEASE.exception());
+      return Future.failedFuture(UNKNOWN_TOPIC.exception());
     }
     return access
         .local(context, () -> Access.need(topic.need))
         .compose(view -> topic.handler.answer(context, arguments));
-  }
-
-  /** Whether {@link #ask} has failed because the member's release lacks the topic. */
-  public static boolean isOlderRelease(Throwable cause) {
-    return cause instanceof EtcdException refused && refused.error().code() == Code.UNIMPLEMENTED;
   }
 }

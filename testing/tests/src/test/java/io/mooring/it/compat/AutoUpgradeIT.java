@@ -27,14 +27,19 @@ class AutoUpgradeIT {
   @TempDir Path temp;
 
   @Test
-  void aLostDiskIsRecognizedAndReplacedAndTheEarlierReleaseOpensTheResult() {
+  void aLostDiskIsRecognizedAndReplacedAndThePreviousReleaseOpensTheResult() {
     Program earlier = Program.of(Release.DIALECTS, temp, "lmdb");
     try (ServerCluster cluster =
             ServerCluster.startDirect(temp, List.of(earlier, earlier, earlier));
         Puts puts = new Puts(cluster, 30_000)) {
       until(() -> puts.put(0, "key", "value").ok());
+      cluster.kill9All();
       for (int member = 0; member < 3; member++) {
-        changeProgram(cluster, member, Program.mooring("lmdb"), member == 0 ? "new" : "auto");
+        cluster.becomes(member, Program.mooring("lmdb"));
+        cluster.restart(member, member == 0 ? "new" : "auto");
+      }
+      for (int member = 0; member < 3; member++) {
+        cluster.process(member).awaitOutput(READY);
       }
 
       cluster.kill9All();
@@ -50,18 +55,13 @@ class AutoUpgradeIT {
       cluster.restart(0, "join");
       cluster.process(0).awaitOutput(READY);
 
-      changeProgram(cluster, 0, earlier, "new");
+      cluster.kill9(0);
+      cluster.becomes(0, Program.of(Release.NEWEST, temp, "lmdb"));
+      cluster.restart(0, "new");
+      cluster.process(0).awaitOutput(READY);
       cluster.kill9(1);
       RangeResponse read = TestCluster.retry(() -> puts.get(0, "key", false).value());
       assertThat(read.getCount()).as("read with the vote of the replacement").isOne();
     }
-  }
-
-  private static void changeProgram(
-      ServerCluster cluster, int member, Program program, String state) {
-    cluster.kill9(member);
-    cluster.becomes(member, program);
-    cluster.restart(member, state);
-    cluster.process(member).awaitOutput(READY);
   }
 }

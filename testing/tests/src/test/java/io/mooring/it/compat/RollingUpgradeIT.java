@@ -12,14 +12,10 @@ import io.mooring.it.cluster.Program;
 import io.mooring.it.cluster.Puts;
 import io.mooring.it.cluster.ServerCluster;
 import io.mooring.it.cluster.Workload;
-import io.mooring.machine.hash.StateHash;
-import io.mooring.testing.Divergence;
 import io.mooring.testing.RawClient;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -27,10 +23,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Members of this build work in one cluster with those of each release since the protocol. */
+/** Members of this build work in one cluster with those of the previous release. */
+@Tag("gate")
+@Tag("releases")
 class RollingUpgradeIT {
 
   private static final int CLIENTS = 8;
@@ -39,24 +36,12 @@ class RollingUpgradeIT {
 
   @TempDir Path temp;
 
-  static Stream<Release> releases() {
-    return Release.FIRST_PROTOCOL.andLater();
-  }
-
-  static Stream<Arguments> releasesAndSenders() {
-    return releases()
-        .flatMap(release -> Stream.of(Arguments.of(release, false), Arguments.of(release, true)));
-  }
-
   /** One member at a time, as docs/operate/upgrades.md describes, and then back. */
-  @ParameterizedTest
-  @MethodSource("releases")
-  @Tag("gate")
-  @Tag("releases")
-  void clientsKeepWritingWhileMembersChangeTheirVersion(Release release, TestReporter reporter) {
+  @Test
+  void clientsKeepWritingWhileMembersChangeTheirVersion(TestReporter reporter) {
     List<Program> previous =
         Stream.of("lmdb", "rocksdb", "memory")
-            .map(engine -> Program.of(release, temp, engine))
+            .map(engine -> Program.of(Release.NEWEST, temp, engine))
             .toList();
     long seed = Seed.of("history.seed");
     try (ServerCluster cluster = ServerCluster.start(temp, previous)) {
@@ -81,11 +66,9 @@ class RollingUpgradeIT {
   }
 
   @ParameterizedTest
-  @MethodSource("releasesAndSenders")
-  @Tag("gate")
-  @Tag("releases")
-  void eachVersionLoadsTheSnapshotOfTheOther(Release release, boolean previousSends) {
-    Program previous = Program.of(release, temp, "lmdb", NO_HELD_LOG);
+  @ValueSource(booleans = {false, true})
+  void eachVersionLoadsTheSnapshotOfTheOther(boolean previousSends) {
+    Program previous = Program.of(Release.NEWEST, temp, "lmdb", NO_HELD_LOG);
     Program present = Program.mooring("lmdb", NO_HELD_LOG);
     Program sender = previousSends ? previous : present;
     List<Program> programs = List.of(sender, sender, previousSends ? present : previous);
@@ -95,21 +78,15 @@ class RollingUpgradeIT {
       cluster.sigterm(2);
       puts.outgrowLog(cluster.awaitLeaderAmong(0, 1));
       cluster.restart(2);
-      Awaitility.await()
-          .until(
-              () -> cluster.output(2).matches("(?s).*installed (a transfer|the Raft) snapshot.*"));
+      Awaitility.await().until(() -> cluster.output(2).contains("installed the Raft snapshot"));
       assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
     }
   }
 
-  /** Older members take renewals only as gRPC calls, and confirm reads with a heartbeat round. */
-  @ParameterizedTest
-  @MethodSource("releases")
-  @Tag("gate")
-  @Tag("releases")
-  void eachVersionForwardsRenewalsAndReadsToTheOther(Release release) {
+  @Test
+  void eachVersionForwardsRenewalsAndReadsToTheOther() {
     Program present = Program.mooring("lmdb");
-    List<Program> programs = List.of(Program.of(release, temp, "lmdb"), present, present);
+    List<Program> programs = List.of(Program.of(Release.NEWEST, temp, "lmdb"), present, present);
     try (ServerCluster cluster = ServerCluster.start(temp, programs);
         Puts puts = new Puts(cluster, 30_000)) {
       for (int leader : List.of(0, 1)) {
@@ -132,43 +109,5 @@ class RollingUpgradeIT {
         }
       }
     }
-  }
-
-  @Test
-  @Tag("releases")
-  void aClusterThatAWrongLeaderHasStoppedStartsAgain() throws IOException {
-    Program previous = Program.of(Release.LEADER_HASH, temp, "lmdb");
-    Program present = Program.mooring("lmdb");
-    try (ServerCluster cluster = ServerCluster.start(temp, previous, 3);
-        Puts puts = new Puts(cluster, 2_000)) {
-      cluster.sigterm(0);
-      Divergence.plantIn(cluster.dataDir(0));
-      cluster.restart(0);
-      cluster.makeLeader(0);
-      for (int i = 0; i < StateHash.CHECKPOINT_ENTRIES && cluster.isAlive(1); i++) {
-        puts.put(0, "k", "v");
-      }
-      assertThat(List.of(cluster.awaitEnd(1), cluster.awaitEnd(2))).containsOnly(2);
-
-      IntStream.range(0, 3).forEach(cluster::kill9);
-      IntStream.range(0, 3).forEach(member -> restartAs(cluster, member, present));
-      assertThat(cluster.process(0).awaitEnd(90)).isEqualTo(2);
-      assertThat(cluster.output(0)).contains("a quorum of members has a different state hash");
-
-      restartAs(cluster, 0, previous);
-      assertThat(cluster.awaitEnd(0)).isEqualTo(1);
-      assertThat(cluster.output(0)).contains("reads up to format 1");
-
-      restartAs(cluster, 0, present);
-      cluster.awaitLeaderAmong(0, 1, 2);
-      cluster.sigterm(0);
-      restartAs(cluster, 0, previous); // a repaired member can be rolled back
-      assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
-    }
-  }
-
-  private static void restartAs(ServerCluster cluster, int member, Program program) {
-    cluster.becomes(member, program);
-    cluster.restart(member);
   }
 }

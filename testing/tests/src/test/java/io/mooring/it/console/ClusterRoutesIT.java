@@ -3,9 +3,6 @@ package io.mooring.it.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.mooring.it.Release;
-import io.mooring.it.cluster.Program;
-import io.mooring.it.cluster.ServerCluster;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
@@ -15,17 +12,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** The routes behind the page Cluster, called at a member other than the one that they concern. */
 class ClusterRoutesIT {
@@ -240,31 +234,6 @@ class ClusterRoutesIT {
                 assertThat(sending.getJsonObject(0).getLong("sent")).isPositive();
                 assertThat(figuresOf(caller, behind.id()).getBoolean("receivingSnapshot")).isTrue();
               });
-    }
-  }
-
-  @Test
-  @Tag("releases")
-  void aMemberOfAReleaseWithoutAConsoleIsShownSo(@TempDir Path temp) {
-    List<String> command = new ArrayList<>(Release.FIRST_PROTOCOL.command(temp));
-    command.add("--storage-engine=memory");
-    List<Program> programs = List.of(Program.mooring("memory"), new Program("previous", command));
-    try (ServerCluster mixed = ServerCluster.start(temp, programs)) {
-      JsonClient caller = new JsonClient(mixed.clientPorts().get(0));
-      long older = mixed.memberId(1);
-      await().until(() -> figuresOf(caller, older).getString("state").equals("older"));
-      if (mixed.awaitLeader() == 0) {
-        assertThat(caller.call("POST /console/api/leader?to=" + Long.toHexString(older)).getMap())
-            .isEmpty();
-      }
-      assertThat(mixed.awaitLeader()).isEqualTo(1);
-      assertThat(
-              caller
-                  .call("POST /console/api/leader?to=" + Long.toHexString(mixed.memberId(0)))
-                  .getString("message"))
-          .contains("runs an older release");
-      caller.put("k", "v", 0);
-      assertThat(mixed.output(1)).doesNotContain("Inquire", "Exception");
     }
   }
 

@@ -256,7 +256,6 @@ function role(member) {
     member.leader ? badge(html`${icon('crown')}Leader`, 'accent') : nothing,
     member.learner ? badge('Learner', 'info') : nothing,
     member.reachable ? nothing : badge('Unreachable', 'bad'),
-    member.state === 'older' ? badge('Older release') : nothing,
   ];
 }
 

@@ -20,15 +20,6 @@ const READ_TIMEOUT_MS = 5000;
  */
 export async function moveLeader(cluster, member) {
   const leader = cluster.members.find((each) => each.leader);
-  if (leader?.state === 'older') {
-    await ask({
-      title: `${leader.name} runs an older release`,
-      body: html`<div class="stack"><p>To transfer leadership, send the request directly to the leader:</p>
-        <pre class="code" tabindex="0">mooring move-leader ${member.id} --endpoints ${leader.clientUrls[0]}</pre></div>`,
-      action: 'OK',
-    });
-    return;
-  }
   await write('Could not transfer leadership', () => ({
     question: {
       title: `Make ${member.name} the leader?`,

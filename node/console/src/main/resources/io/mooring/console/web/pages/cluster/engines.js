@@ -9,7 +9,7 @@ import { answering } from './model.js';
  * @typedef {object} Figure
  * @property {string} title
  * @property {string} hint
- * @property {(member: UpMember) => number | undefined} value In bytes.
+ * @property {(member: UpMember) => number} value In bytes.
  */
 
 /** Figures above this share of the largest one count as equal. */
@@ -70,24 +70,23 @@ export function enginesCard(cluster, selected) {
  */
 function row(figure, members) {
   const values = members.map(figure.value);
-  const largest = Math.max(...values.map((value) => value ?? 0));
+  const largest = Math.max(...values);
   // Bars of equal figures would all be full, and look like a limit that is reached.
-  const differ = values.some((value) => value !== undefined && value < SIMILAR * largest);
+  const differ = values.some((value) => value < SIMILAR * largest);
   return html`<tr>
     <th scope="row">${figure.title} <span class="muted">${figure.hint}</span></th>
-    ${values.map((value) =>
-      value === undefined
-        ? html`<td><div class="figure muted"><span class="num">–</span></div></td>`
-        : html`<td>
-            <div class="figure">
-              <span class="num">${size(value)}</span>
-              ${differ
-                ? html`<span class="meter tone-accent" aria-hidden="true"
-                    ><span .style=${`width:${(100 * value) / largest}%`}></span
-                  ></span>`
-                : nothing}
-            </div>
-          </td>`,
+    ${values.map(
+      (value) =>
+        html`<td>
+          <div class="figure">
+            <span class="num">${size(value)}</span>
+            ${differ
+              ? html`<span class="meter tone-accent" aria-hidden="true"
+                  ><span .style=${`width:${(100 * value) / largest}%`}></span
+                ></span>`
+              : nothing}
+          </div>
+        </td>`,
     )}
   </tr>`;
 }

@@ -26,11 +26,6 @@ const ABSENT = {
     tone: /** @type {const} */ ('warn'),
     text: 'Connected, but not reporting metrics. The member may be starting or overloaded.',
   },
-  older: {
-    label: 'Older release',
-    tone: /** @type {const} */ ('info'),
-    text: 'This member is active, but its release does not report metrics to the console.',
-  },
 };
 
 /**

@@ -32,8 +32,8 @@ import { duration, since } from '../../lib/format.js';
  * @property {number} dataSize
  * @property {number} dbSize
  * @property {number} dbSizeInUse
- * @property {number} [engineFiles] An older release does not tell it, nor the next.
- * @property {number} [engineFilesInUse]
+ * @property {number} engineFiles
+ * @property {number} engineFilesInUse
  * @property {number} engineHeap
  * @property {number} backlogSize
  * @property {number} openSnapshots
@@ -51,7 +51,7 @@ import { duration, since } from '../../lib/format.js';
  */
 
 /** @typedef {Identity & Figures} UpMember */
-/** @typedef {UpMember | (Identity & {state: 'down' | 'older' | 'silent'})} Member */
+/** @typedef {UpMember | (Identity & {state: 'down' | 'silent'})} Member */
 
 /**
  * @typedef {object} Cluster

@@ -45,7 +45,7 @@ export function termsCard(cluster) {
 export function snapshotsCard(cluster) {
   const members = answering(cluster);
   const sent = members.flatMap((from) => from.sendingSnapshots.map((each) => ({ from, ...each })));
-  // A sender of an older release tells nothing.
+  // The sender may be unresponsive, or unreachable from this member.
   const received = members.filter(
     (member) => member.receivingSnapshot && !sent.some((each) => each.to === member.id),
   );

@@ -13,7 +13,7 @@ import { dangers } from './dangers.js';
  * @property {boolean} leader
  * @property {boolean} self
  * @property {boolean} reachable
- * @property {'up' | 'down' | 'silent' | 'older'} state
+ * @property {'up' | 'down' | 'silent'} state
  * @property {number} [lag]
  * @property {number} [downSeconds] absent if the page's member has not reached it since its start
  * @property {string} [engine]
