@@ -100,6 +100,11 @@ public final class Selection {
     return count(service).total() == service.tally().total();
   }
 
+  /** Returns true if {@link #hasAll} is known to hold without visiting the instances. */
+  public boolean isUnrestricted(Service service) {
+    return conditions.isEmpty() && mayReadAll(service);
+  }
+
   /** Counts the selected instances of some services. */
   public Tally count(Iterable<Service> services) {
     Tally sum = new Tally();
@@ -109,7 +114,7 @@ public final class Selection {
 
   /** Counts the selected instances of a service. */
   public Tally count(Service service) {
-    if (conditions.isEmpty() && mayReadAll(service)) {
+    if (isUnrestricted(service)) {
       return service.tally();
     }
     Tally tally = new Tally();

@@ -9,6 +9,7 @@ import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.CatalogueClient.Lines;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.TestNode;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The JSON API on one real member. Each test has services of its own. */
 @Tag("gate")
@@ -103,6 +106,32 @@ class CatalogueApiTest {
     assertThat(api.get(second).getString("nextPage")).isNull();
     String next = api.get("services?search=list-&limit=1").getString("nextPage");
     assertThat(api.each("services?search=list-&page=" + next, "name")).containsExactly("list-b");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "&status=UP", "&status=DRAINED"})
+  void pagesAcrossServicesMatchTheWholeList(String filter) {
+    for (String service : List.of("paged-a", "paged-b", "paged-c")) {
+      List.of("1", "2", "3").forEach(id -> api.register(service, id, "east", 0));
+    }
+    api.call("POST drain", "{'service':'paged-a','id':'3'}");
+    api.call("POST drain", "{'service':'paged-c','id':'2'}");
+    JsonArray whole = api.get("instances?limit=1000" + filter).getJsonArray("instances");
+    assertThat(whole).hasSizeGreaterThan(1);
+
+    for (int limit = 1; limit <= 3; limit++) {
+      JsonArray paged = new JsonArray();
+      String start = "";
+      while (start != null) {
+        JsonObject page = api.get("instances?limit=" + limit + filter + start);
+        assertThat(page.getInteger("total")).isEqualTo(whole.size());
+        assertThat(page.getJsonArray("instances")).hasSizeBetween(1, limit);
+        paged.addAll(page.getJsonArray("instances"));
+        String next = page.getString("nextPage");
+        start = next == null ? null : "&page=" + next;
+      }
+      assertThat(paged).isEqualTo(whole);
+    }
   }
 
   @Test

@@ -93,7 +93,9 @@ final class Lists {
    * @param leases only instances with one of these; null for all
    */
   Page<Found> instances(@Nullable LongSet leases) {
-    Selection selection = instanceSelection(leases);
+    Selection ofAnyStatus = selectionOfAnyStatus(leases);
+    Status status = status();
+    Selection selection = withStatus(ofAnyStatus, status);
     String id = arguments.optional("id");
     Page<Found> page = new Page<>(arguments);
     if (leases != null && leases.isEmpty()) {
@@ -104,13 +106,33 @@ final class Lists {
       byte[] group = all.key();
       Consumer<Instance> offer =
           one -> page.offer(group, one.key(), new Found(service.fullName(), one), one.sizeBytes());
-      if (id == null) {
-        selection.forEach(service, offer);
-      } else {
+      if (id != null) {
         service.withId(id).stream().filter(selection::has).forEach(offer);
+      } else if (ofAnyStatus.isUnrestricted(service)) {
+        addToPage(page, group, service, status);
+      } else {
+        selection.forEach(service, offer);
       }
     }
     return page;
+  }
+
+  /** Takes the total from the service's tally, so that instances on other pages are not visited. */
+  private static void addToPage(
+      Page<Found> page, byte[] group, Service service, @Nullable Status status) {
+    int count = status == null ? service.tally().total() : service.tally().with(status);
+    page.count(count);
+    byte[] from = page.firstKeyIn(group);
+    if (count == 0 || from == null) {
+      return;
+    }
+    for (TreeCursor<Instance> rest = service.instances().cursor(from, null); rest.next(); ) {
+      Instance one = rest.value();
+      if ((status == null || one.status() == status)
+          && !page.add(group, one.key(), new Found(service.fullName(), one), one.sizeBytes())) {
+        return;
+      }
+    }
   }
 
   /** Returns the service that the request names, or else all of its namespace. */
@@ -167,7 +189,7 @@ final class Lists {
 
   /** Has no pages, since Prometheus knows none. */
   List<byte[]> prometheusTargets(HttpMemory budget) {
-    Selection selection = instanceSelection(null);
+    Selection selection = withStatus(selectionOfAnyStatus(null), status());
     try (EncodingBuffer groups = new EncodingBuffer(budget)) {
       for (TreeCursor<Service> all = namedServices(); all.next(); ) {
         ServiceName service = all.value().fullName();
@@ -182,21 +204,25 @@ final class Lists {
     }
   }
 
-  private Selection instanceSelection(@Nullable LongSet leases) {
+  private Selection selectionOfAnyStatus(@Nullable LongSet leases) {
     Selection selection = selection(reader, arguments);
     if (leases != null) {
       selection = selection.and(instance -> leases.contains(instance.leaseId()));
-    }
-    String status = arguments.optional("status");
-    if (status != null) {
-      Status wanted = status(status);
-      selection = selection.and(instance -> instance.status() == wanted);
     }
     String search = arguments.optional("search");
     return search == null ? selection : selection.containing(search);
   }
 
-  private static Status status(String text) {
+  private static Selection withStatus(Selection selection, @Nullable Status status) {
+    return status == null ? selection : selection.and(instance -> instance.status() == status);
+  }
+
+  /** Returns the requested status, or null for any. */
+  private @Nullable Status status() {
+    String text = arguments.optional("status");
+    if (text == null) {
+      return null;
+    }
     for (Status status : Status.values()) {
       if (status.name().equalsIgnoreCase(text)) {
         return status;

@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One page of a list. It is offered all items in their order, counts them, and keeps its part. A
@@ -58,20 +59,44 @@ final class Page<T> {
     return (int) arguments.number("limit", 1, MAX_ITEMS, DEFAULT_ITEMS);
   }
 
-  /** Offers the next item. The order is by group, and then by key. */
+  /**
+   * Counts the next item, and keeps it if it is on the page. The order is by group, then by key.
+   */
   void offer(byte[] itemGroup, byte[] itemKey, T item, int itemBytes) {
-    total++;
+    count(1);
+    add(itemGroup, itemKey, item, itemBytes);
+  }
+
+  /** Adds to the total, for a caller that knows the number of items without visiting them. */
+  void count(long itemCount) {
+    total += itemCount;
+  }
+
+  /** Returns the lowest key of a group that can still be on the page, or null if none can. */
+  byte @Nullable [] firstKeyIn(byte[] itemGroup) {
+    int order = Arrays.compareUnsigned(itemGroup, group);
+    if (more || order < 0) {
+      return null;
+    }
+    return order == 0 ? key : NO_BYTES;
+  }
+
+  /**
+   * Like {@link #offer}, for an item that is already counted. Returns false if the page is full.
+   */
+  boolean add(byte[] itemGroup, byte[] itemKey, T item, int itemBytes) {
     if (items.isEmpty() && !isAfterStart(itemGroup, itemKey)) {
-      return;
+      return true;
     }
     if (items.size() == limit || bytes >= MAX_BYTES) {
       more = true;
-      return;
+      return false;
     }
     items.add(item);
     bytes += itemBytes;
     group = itemGroup;
     key = itemKey;
+    return true;
   }
 
   private boolean isAfterStart(byte[] itemGroup, byte[] itemKey) {
