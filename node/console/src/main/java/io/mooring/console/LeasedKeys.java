@@ -3,17 +3,27 @@ package io.mooring.console;
 import com.google.protobuf.ByteString;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.TableCursor;
+import io.mooring.api.storage.VersionCursor;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.KeyRange;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
 
 /** Scans of the readable keys that are attached to leases. */
 final class LeasedKeys {
 
   /** About 0.2 s of a reader thread. A limit in rows keeps what a page shows the same. */
   private static final int MAX_SCANNED = 500_000;
+
+  /** A prefix with more keys is not worth sorting by lease. */
+  private static final int MAX_SORTED = 10_000;
+
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Attachment(long leaseId, byte[] key) {}
 
   /** Receives attachments in ascending order of their leases. */
   @FunctionalInterface
@@ -26,6 +36,29 @@ final class LeasedKeys {
 
   /** Visits the leased keys of a prefix, and returns whether those were all. */
   static boolean scan(ReadableKeys keys, ByteString prefix, Visitor visitor) {
+    KeyRange range = KeyRange.ofPrefix(prefix);
+    boolean fewerKeysThanLeases =
+        keys.count(range, keys.newest()) < Math.min(MAX_SORTED, keys.view().leases().size());
+    return fewerKeysThanLeases ? scanKeys(keys, range, visitor) : scanLeases(keys, prefix, visitor);
+  }
+
+  private static boolean scanKeys(ReadableKeys keys, KeyRange range, Visitor visitor) {
+    List<Attachment> found = new ArrayList<>();
+    for (KeyRange part : keys.within(range)) {
+      try (VersionCursor at = keys.snapshot().range(part.from(), part.to(), keys.newest())) {
+        while (at.next()) {
+          // A key restored from an etcd backup can name a lease that no longer exists.
+          if (keys.view().leases().get(at.leaseId()) != null) {
+            found.add(new Attachment(at.leaseId(), ByteString.copyFrom(at.key()).toByteArray()));
+          }
+        }
+      }
+    }
+    found.sort(Comparator.comparingLong(Attachment::leaseId));
+    return found.stream().allMatch(one -> visitor.visit(one.leaseId, one.key));
+  }
+
+  private static boolean scanLeases(ReadableKeys keys, ByteString prefix, Visitor visitor) {
     byte[] start = prefix.toByteArray();
     try (TableCursor rows = keys.snapshot().tableScan(Table.LEASE_KEY, new byte[0], null)) {
       for (int scanned = 0; rows.next(); scanned++) {
