@@ -40,6 +40,9 @@ public record KvHash(int hash, long compactRevision, long revision) {
     /** Length and CRC of an entry. */
     private static final int DIGEST_BYTES = 2 * Integer.BYTES;
 
+    /** A CRC is much faster over one long array than over many short, read-only buffers. */
+    private static final int BLOCK_BYTES = 16 << 10;
+
     private final PinnedHistory pinned;
     private final long compactRevision;
     private final long revision;
@@ -48,6 +51,7 @@ public record KvHash(int hash, long compactRevision, long revision) {
     private final Crc32cChain chain = new Crc32cChain();
     private final StoredEntry entry = new StoredEntry();
     private final ByteBuffer digest = ByteBuffer.allocate(DIGEST_BYTES);
+    private final ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
     private final HistoryScan history;
     private final HistoryScan.Changes changes;
 
@@ -120,6 +124,7 @@ public record KvHash(int hash, long compactRevision, long revision) {
       crc.reset();
       sliceBytes = 0;
       boolean last = changes.next();
+      hashBlock();
       chain.append((int) crc.getValue(), sliceBytes);
       return last;
     }
@@ -128,10 +133,22 @@ public record KvHash(int hash, long compactRevision, long revision) {
       ByteBuffer stored = entry.revision(at);
       ByteBuffer value = entry.value(at);
       int byteCount = stored.remaining() + value.remaining();
-      crc.update(stored);
-      crc.update(value);
+      if (block.remaining() < byteCount) {
+        hashBlock();
+      }
+      if (byteCount <= BLOCK_BYTES) {
+        block.put(stored).put(value);
+      } else {
+        crc.update(stored);
+        crc.update(value);
+      }
       sliceBytes = Math.addExact(sliceBytes, byteCount);
       return byteCount;
+    }
+
+    private void hashBlock() {
+      crc.update(block.flip());
+      block.clear();
     }
 
     private int crcOf(ByteBuffer first, ByteBuffer second) {

@@ -155,9 +155,17 @@ abstract class RowCursor implements ChangeCursor {
 
   /** Changes in revision order. */
   static final class Changes extends RowCursor {
+    private static final int PREFETCH_ROWS = 16;
+    private static final int PREFETCH_PAYLOAD_BYTES = 1024;
+    private static final int CACHE_LINE_BYTES = 64;
+
     private final ChangeWindow<LinkedRow> history;
     private final long toMain;
     private int position;
+
+    /** Only written, so that the compiler does not remove the prefetch. */
+    @SuppressWarnings("unused")
+    private int prefetched;
 
     Changes(MemoryReader reader, ChangeWindow<LinkedRow> history, Revision from, long toMain) {
       super(reader);
@@ -171,8 +179,29 @@ abstract class RowCursor implements ChangeCursor {
       if (position >= history.size()) {
         return null;
       }
+      if (position % PREFETCH_ROWS == 0) {
+        prefetch();
+      }
       LinkedRow found = history.at(position++);
       return found.main <= toMain ? found : null;
+    }
+
+    /** Rows are scattered over the heap. Independent loads let their cache misses overlap. */
+    private void prefetch() {
+      int sum = 0;
+      int end = Math.min(history.size(), position + PREFETCH_ROWS);
+      for (int i = position; i < end; i++) {
+        LinkedRow ahead = history.at(i);
+        sum += ahead.key.length + ahead.payload.length;
+      }
+      for (int i = position; i < end; i++) {
+        byte[] payload = history.at(i).payload;
+        int length = Math.min(payload.length, PREFETCH_PAYLOAD_BYTES);
+        for (int at = 0; at < length; at += CACHE_LINE_BYTES) {
+          sum += payload[at];
+        }
+      }
+      prefetched = sum;
     }
   }
 }
