@@ -338,7 +338,7 @@ final class ClientApi {
             member,
             consensus,
             consensus.links(),
-            core.network().meters(),
+            core.network().peers().meters(),
             new MemberFigures.Storage(
                 administration.capacity(),
                 core.replica().disk(),

@@ -97,7 +97,7 @@ public final class MemberCore implements RaftVerticle.Parts {
     ApplyMetrics.register(metrics, apply());
     LeaseMetrics.registerApplied(metrics, apply());
     RaftMetrics.register(metrics, memberId, raft(), raft().links(), this::isLearner);
-    PeerMetrics.register(metrics, memberId, apply()::view, network.meters());
+    PeerMetrics.register(metrics, memberId, apply()::view, network.peers().meters());
     SnapshotMetrics.register(metrics, replica.snapshots().meter());
   }
 

@@ -254,8 +254,8 @@ final class MemberStart {
                 api::handlersOf),
             "listening for clients");
     closeLater("closing the client listeners", clients::stop);
-    core.network().setClientPortsOpen(true);
-    parts.add("announcing the shutdown", () -> core.network().setClientPortsOpen(false));
+    core.network().peers().setClientPortsOpen(true);
+    parts.add("announcing the shutdown", () -> core.network().peers().setClientPortsOpen(false));
     loops.connections().guard(clients.ports()); // also those that the system has chosen
     return clients.ports().subList(0, clients.ports().size() - config.dialects().size());
   }

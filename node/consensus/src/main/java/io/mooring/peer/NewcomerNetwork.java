@@ -21,7 +21,9 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.grpc.client.GrpcClientResponse;
 import io.vertx.grpc.server.GrpcServer;
 import java.net.URI;
+import java.util.Collection;
 import java.util.List;
+import java.util.function.BiConsumer;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +80,27 @@ public final class NewcomerNetwork {
   /** Asks a member for a description of its cluster, which is not checked. */
   public Future<ClusterDescription> describe(String url, DescribeCluster request, long timeoutNs) {
     return call(url, PeerMethod.DESCRIBE, request, timeoutNs);
+  }
+
+  /**
+   * Asks all URLs concurrently for a description of their cluster.
+   *
+   * @param onFailure receives each URL that fails or times out, and the cause
+   * @return the descriptions that arrived in time, unchecked; never fails
+   */
+  public Future<List<ClusterDescription>> describeAll(
+      Collection<String> urls, long timeoutNs, BiConsumer<String, Throwable> onFailure) {
+    DescribeCluster request = DescribeCluster.getDefaultInstance();
+    List<Future<ClusterDescription>> calls =
+        urls.stream()
+            .map(
+                url ->
+                    describe(url, request, timeoutNs)
+                        .onFailure(cause -> onFailure.accept(url, cause)))
+            .toList();
+    return Future.join(calls)
+        .otherwiseEmpty()
+        .map(done -> calls.stream().filter(Future::succeeded).map(Future::result).toList());
   }
 
   /** Asks a leader to add this member. */

@@ -18,6 +18,7 @@ import io.mooring.raft.core.Message;
 import io.mooring.testing.Link;
 import io.mooring.testing.TcpProxy;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -270,10 +272,18 @@ class PeerNetworkTest {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
     two.stopListening();
-    List<ClusterDescription> answers =
-        PeerCluster.await(
-            PeerProbe.ask(
-                one.loop, PeerCluster.NO_TLS, List.of(one.url(), two.url()), 20 * SECOND_NS));
+    NewcomerNetwork network = new NewcomerNetwork(one.loop, PeerCluster.NO_TLS, 20 * SECOND_NS);
+    List<String> urls = List.of(one.url().toString(), two.url().toString());
+    List<String> failed = new CopyOnWriteArrayList<>();
+    Promise<List<ClusterDescription>> described = Promise.promise();
+    one.loop.execute(
+        () ->
+            network
+                .describeAll(urls, 20 * SECOND_NS, (url, cause) -> failed.add(url))
+                .andThen(done -> network.close())
+                .onComplete(described));
+    List<ClusterDescription> answers = PeerCluster.await(described.future());
+    assertThat(failed).containsExactly(two.url().toString());
     assertThat(answers).hasSize(1);
     assertThat(answers.get(0).getClusterId()).isEqualTo(PeerCluster.CLUSTER);
   }

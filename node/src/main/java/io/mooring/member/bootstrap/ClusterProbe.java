@@ -4,13 +4,16 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.VertxLoop;
+import io.mooring.net.dial.ConnectFailure;
 import io.mooring.net.tls.Tls;
-import io.mooring.peer.PeerProbe;
+import io.mooring.peer.NewcomerNetwork;
+import io.vertx.core.Promise;
 import java.net.URI;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** Finds out, at the first start of a member, whether its cluster already runs. */
 public interface ClusterProbe {
@@ -36,13 +39,28 @@ public interface ClusterProbe {
   static ClusterProbe overPeerUrls(VertxLoop caller, Tls tls) {
     long timeoutNs = TimeUnit.SECONDS.toNanos(2);
     return peerUrls -> {
-      List<ClusterDescription> descriptions =
-          Futures.await(PeerProbe.ask(caller, tls, peerUrls, timeoutNs), "querying members");
-      return descriptions.stream()
+      Promise<List<ClusterDescription>> descriptions = caller.promise();
+      caller.execute(
+          () -> {
+            NewcomerNetwork network = new NewcomerNetwork(caller, tls, timeoutNs);
+            network
+                .describeAll(
+                    peerUrls.stream().map(URI::toString).toList(),
+                    timeoutNs,
+                    ClusterProbe::logFailure)
+                .andThen(done -> network.close())
+                .onComplete(descriptions);
+          });
+      return Futures.await(descriptions.future(), "querying members").stream()
           .filter(each -> each.getMembersCount() > 0)
           .max(Comparator.comparingLong(ClusterDescription::getAppliedIndex))
           .map(newest -> new Found(newest.getClusterId(), newest.getMembersList()))
           .orElse(null);
     };
+  }
+
+  private static void logFailure(String url, Throwable cause) {
+    LoggerFactory.getLogger(ClusterProbe.class)
+        .info("{} did not describe its cluster: {}", url, ConnectFailure.reason(cause));
   }
 }

@@ -120,14 +120,14 @@ final class Conditions implements Hooks {
     cut = Set.copyOf(memberIds);
     ClusterNetwork built = network;
     if (built != null) {
-      built.cut(this::isCut);
+      built.peers().cut(this::isCut);
     }
   }
 
   @Override
   public void networkBuilt(ClusterNetwork built) {
     network = built;
-    built.cut(this::isCut);
+    built.peers().cut(this::isCut);
   }
 
   private boolean isCut(long memberId) {

@@ -29,7 +29,6 @@ import io.mooring.peer.PeerConfig;
 import io.mooring.peer.PeerEndpoint;
 import io.mooring.peer.PeerEvents;
 import io.mooring.peer.PeerIdentity;
-import io.mooring.peer.PeerMeter;
 import io.mooring.peer.PeerNetwork;
 import io.mooring.peer.SnapshotSink;
 import io.mooring.peer.SnapshotSource;
@@ -50,7 +49,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
-import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -203,11 +201,6 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     return network.servesClients(memberId);
   }
 
-  /** See {@link PeerNetwork#setClientPortsOpen}. */
-  public void setClientPortsOpen(boolean open) {
-    network.setClientPortsOpen(open);
-  }
-
   @Override
   public void send(long memberId, long term, SnapshotSource source) {
     snapshotRecipients.add(memberId);
@@ -280,11 +273,6 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     return self.names().of(memberId);
   }
 
-  /** See {@link PeerNetwork#cut}. */
-  public void cut(LongPredicate members) {
-    network.cut(members);
-  }
-
   /** Answers the requests of other members, some of them only while this member leads. */
   public LeaderRequestHandler leaderRequests() {
     return leaderRequests;
@@ -305,7 +293,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     return snapshotRecipients.contains(memberId);
   }
 
-  /** Returns the transport, on which to serve and call the {@link PeerMethods}. */
+  /** Returns the transport, for example to serve and call the {@link PeerMethods}. */
   public PeerNetwork peers() {
     return network;
   }
@@ -345,11 +333,6 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   @Override
   public boolean sendForRepair(long memberId, SnapshotSource source) {
     return network.sendForRepair(memberId, source);
-  }
-
-  /** The traffic with each member, by its id. Any thread. */
-  public Map<Long, PeerMeter> meters() {
-    return network.meters();
   }
 
   private RaftDriver raft() {

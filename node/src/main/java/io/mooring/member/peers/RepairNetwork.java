@@ -2,7 +2,6 @@ package io.mooring.member.peers;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ClusterDescription;
-import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
@@ -22,7 +21,6 @@ import io.mooring.peer.SnapshotSink;
 import io.mooring.raft.core.Message;
 import io.vertx.core.Future;
 import java.net.URI;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -80,15 +78,9 @@ public final class RepairNetwork implements RepairSearch.Calls {
 
   @Override
   public Future<List<Long>> members(long timeoutNs) {
-    List<ClusterDescription> answers = new ArrayList<>();
-    List<Future<ClusterDescription>> calls = new ArrayList<>();
-    for (String url : peerUrls) {
-      calls.add(
-          descriptions
-              .describe(url, DescribeCluster.getDefaultInstance(), timeoutNs)
-              .onSuccess(answers::add));
-    }
-    return Future.join(calls).otherwiseEmpty().map(all -> followNewest(answers));
+    return descriptions
+        .describeAll(peerUrls, timeoutNs, (url, cause) -> {})
+        .map(this::followNewest);
   }
 
   private List<Long> followNewest(List<ClusterDescription> answers) {
