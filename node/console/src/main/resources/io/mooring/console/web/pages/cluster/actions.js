@@ -2,7 +2,6 @@ import { html, nothing } from 'lit';
 import { post, rpc } from '../../lib/api.js';
 import { size } from '../../lib/format.js';
 import { session } from '../../lib/session.js';
-import { ask } from '../../ui/dialog.js';
 import { notice } from '../../ui/parts.js';
 import { warning, write } from '../../ui/write.js';
 import { answering } from './model.js';
