@@ -11,10 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the requests that a member refuses for lack of capacity, and logs why and whose they were.
- * Clients cannot tell: most of them get etcd's "too many requests", whatever the reason.
+ * Counts the requests that a member rejects for lack of capacity, and logs the reason and the
+ * client. Clients cannot tell the reasons apart, because most rejections use etcd's "too many
+ * requests" error.
  *
- * <p>Any thread, except for {@link #log}.
+ * <p>Thread-safe, except for {@link #log}.
  */
 public final class BackPressure {
 
@@ -23,7 +24,7 @@ public final class BackPressure {
   private static final long LOG_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
   private static final List<Reason> REASONS = List.of(Reason.values());
 
-  /** Why a request is refused. docs/reference/limits.md has a row for each. */
+  /** The reason for a rejection. docs/reference/limits.md has a row for each. */
   public enum Reason {
     DEADLINE("the write queue is too long to meet the request's deadline"),
     APPLY_LAG("too many committed writes are waiting to be applied"),
@@ -52,13 +53,13 @@ public final class BackPressure {
       this.text = text;
     }
 
-    /** Returns etcd's "too many requests", in which {@link #of} finds this reason again. */
+    /** Returns etcd's "too many requests" error, which {@link #of} maps back to this reason. */
     public EtcdException exception() {
       return exception;
     }
 
-    /** Returns the reason of a failure; null if it is no {@link #exception} of one. */
-    @SuppressWarnings("ReferenceEquality") // the instance carries the reason
+    /** Returns the reason whose {@link #exception} is {@code failure}, or null if there is none. */
+    @SuppressWarnings("ReferenceEquality") // the exception's identity determines the reason
     public static @Nullable Reason of(Throwable failure) {
       for (Reason reason : REASONS) {
         if (reason.exception == failure) {
@@ -68,16 +69,16 @@ public final class BackPressure {
       return null;
     }
 
-    /** The value of the metric's label. */
+    /** Returns the metric label value. */
     public String label() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** A client, which the log shows by its {@code toString}. */
+  /** A client, identified in the server log by its {@code toString}. */
   public interface Client {
 
-    /** Returns its IP address; empty for a Unix socket. */
+    /** Returns the client's IP address, or an empty string for a Unix socket. */
     String address();
   }
 
@@ -91,7 +92,7 @@ public final class BackPressure {
 
   private final List<Tally> tallies = REASONS.stream().map(reason -> new Tally()).toList();
 
-  /** Counts a refusal. It costs little, since under overload most requests end here. */
+  /** Counts a rejection. This must stay cheap, because most requests end up here under overload. */
   public void record(Reason reason, Client client) {
     Tally tally = tallyOf(reason);
     tally.lastClient = client;
@@ -103,14 +104,15 @@ public final class BackPressure {
   }
 
   /**
-   * Returns the address of the client that the log has last named; empty if there is none. It
-   * changes at most once a minute, and names no user, so it may be a label of a metric.
+   * Returns the address of the most recently logged client, or an empty string if there is none. It
+   * changes at most once per minute and contains no user name, so it is safe to use as a metric
+   * label.
    */
   public String loggedAddress(Reason reason) {
     return tallyOf(reason).loggedAddress;
   }
 
-  /** Logs the new refusals, with at most one line a minute for each reason. */
+  /** Logs new rejections, at most once per minute for each reason. */
   public void log(long nowNs) {
     for (Reason reason : REASONS) {
       Tally tally = tallyOf(reason);

@@ -10,16 +10,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache within the capacity of an account. A put that exceeds it evicts the least recently used
- * entries, so many that the next puts need not. It also shrinks when other accounts need what it
- * has borrowed. Any thread; nothing waits.
+ * An LRU cache bounded by the capacity of a {@link MemoryAccount}. A put that exceeds the capacity
+ * evicts a batch of entries, so that the next puts don't have to. The cache also shrinks when other
+ * accounts need the memory that it has borrowed. Thread-safe and non-blocking.
  */
 public final class BoundedCache {
 
-  /** The map's node and the records around a key and its value. */
+  /** Accounts for the map node and the objects that wrap the key and value. */
   private static final int ENTRY_OVERHEAD_BYTES = 256;
 
-  /** An eviction frees the cache's capacity divided by this number. */
+  /** Each eviction frees the cache's capacity divided by this number. */
   private static final int EVICTED_PART = 8;
 
   private static final class Entry {
@@ -34,22 +34,27 @@ public final class BoundedCache {
     }
   }
 
-  /** An entry with its last use at one moment, since that must not change during a sort. */
+  /**
+   * An eviction candidate with a copy of its last-use time, which must not change during the sort.
+   */
   private record Candidate(Object key, Entry entry, long lastUse) {}
 
   private final MemoryAccount memory;
   private final Map<Object, Entry> entries = new ConcurrentHashMap<>();
 
-  /** Only puts advance it, so that gets share no write. Its even values are the times of gets. */
+  /**
+   * A logical clock. Only puts advance it, so gets don't contend on it. Gets record even values and
+   * puts odd ones.
+   */
   private final AtomicLong clock = new AtomicLong();
 
-  /** Creates a cache that has an account to itself. */
+  /** Creates a cache, which must be the only user of the account. */
   public BoundedCache(MemoryAccount memory) {
     this.memory = memory;
     memory.onShrink(this::evictTo);
   }
 
-  /** Returns the value of a key; null if it has none. */
+  /** Returns the cached value, or null if there is none. */
   public @Nullable Object get(Object key) {
     Entry entry = entries.get(key);
     if (entry == null) {
@@ -60,30 +65,31 @@ public final class BoundedCache {
   }
 
   /**
-   * Replaces the value of a key. One that would fill the cache alone only removes the old one.
+   * Caches a value, replacing any existing one. A value large enough to fill the cache is not
+   * stored, but the old value is still removed.
    *
-   * @param heldBytes the heap that the key and the value hold
+   * @param heldBytes the heap retained by the key and value
    */
   public void put(Object key, Object value, long heldBytes) {
     update(key, old -> true, value, heldBytes);
   }
 
   /**
-   * Like {@link #put}, unless the key has a value that may stay.
+   * Like {@link #put}, but keeps an existing value that satisfies {@code mayStay}.
    *
-   * @return the value that has stayed, or else the new one
+   * @return the existing value if it was kept, otherwise the new value
    */
   public Object putUnless(Predicate<Object> mayStay, Object key, Object value, long heldBytes) {
     Entry current = update(key, old -> old == null || !mayStay.test(old.value), value, heldBytes);
     return current == null ? value : current.value;
   }
 
-  /** Like {@link #put}, but only if the key still has this value. */
+  /** Like {@link #put}, but only if the key still maps to this value. */
   public void resize(Object key, Object value, long heldBytes) {
     update(key, old -> old != null && old.value.equals(value), value, heldBytes);
   }
 
-  /** Returns the heap that its entries hold. */
+  /** Returns the heap retained by the entries. */
   public long bytes() {
     return memory.usedBytes();
   }

@@ -1,6 +1,6 @@
 package io.mooring.base;
 
-/** Reports a violated invariant. No code may catch it and continue. */
+/** Thrown when an invariant is violated. Code must never catch it and continue. */
 public class CheckFailedException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

@@ -1,11 +1,10 @@
 /**
- * What every package of a member may use: the table of limits, the member's identity, its share of
- * heap and processors, assertions, histograms, the rules for URLs, and the buffer that encodes
- * responses.
+ * Utilities available to every package of a member: the table of limits, the member's identity, its
+ * share of the heap and processors, assertions, histograms, URL rules, and the buffer for encoding
+ * responses. Start with {@link Limits}.
  *
- * <p>This package has no threads; each class states which threads may call it.
- *
- * <p>It depends on no other package of the module.
+ * <p>This package starts no threads; each class states which threads may call it. It depends on no
+ * other package in the module.
  *
  * <p>Internal: not a supported API.
  */

@@ -18,10 +18,11 @@ import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.core.Ordered;
 
 /**
- * Brings a change of the environment to the beans, with Spring Cloud's rebinders and refresh scope.
- * Spring Cloud would refresh everything, which resets values, and makes the calls of each bean wait
- * for the slowest one under way. So a push refreshes only the {@link StaleBeans}. The application's
- * listeners get the same two events as from Spring Cloud.
+ * Propagates an environment change to the beans through Spring Cloud's rebinders and refresh scope.
+ *
+ * <p>Spring Cloud refreshes every bean, which resets values and blocks calls to each bean until its
+ * slowest in-flight call returns. A change pushed by Mooring therefore refreshes only the {@link
+ * StaleBeans}. The application's listeners receive the same two events that Spring Cloud publishes.
  */
 final class BeanRefresh {
 
@@ -33,13 +34,13 @@ final class BeanRefresh {
     this.reads = reads;
   }
 
-  /** Called once, when the singletons exist. */
+  /** Must be called once, after the singletons have been created. */
   void interceptRebinders() {
     intercept(ConfigurationPropertiesRebinder.class, this::rebindProperties);
     intercept(LoggingRebinder.class, this::rebindLogLevels);
   }
 
-  /** Publishes the {@link EnvironmentChangeEvent}, upon which the rebinders act. */
+  /** Publishes the {@link EnvironmentChangeEvent} that triggers the rebinders. */
   void rebind(ConfigSwitch.Change change) {
     context.publishEvent(
         isSelective(change)
@@ -47,7 +48,7 @@ final class BeanRefresh {
             : new EnvironmentChangeEvent(context, change.properties().names()));
   }
 
-  /** Destroys {@code @RefreshScope} beans. It waits for the calls that are under way in these. */
+  /** Destroys {@code @RefreshScope} beans, waiting for their in-flight calls to return. */
   void destroy(ConfigSwitch.Change change) {
     RefreshScope scope = context.getBeanProvider(RefreshScope.class).getIfAvailable();
     if (scope instanceof SelectiveRefreshScope selective && isSelective(change)) {
@@ -57,7 +58,7 @@ final class BeanRefresh {
     }
   }
 
-  /** Returns the names of the {@code @RefreshScope} beans behind their proxies. */
+  /** Returns the names of the {@code @RefreshScope} target beans, not those of their proxies. */
   List<String> refreshScoped() {
     return Stream.of(context.getBeanDefinitionNames())
         .filter(
@@ -79,7 +80,7 @@ final class BeanRefresh {
 
   private void rebindProperties(ConfigurationPropertiesRebinder rebinder, SelectiveEvent event) {
     for (String name : stale(event.changes).toRebind(rebinder.getBeanNames())) {
-      rebinder.getErrors().remove(name); // An error makes the application's health DOWN.
+      rebinder.getErrors().remove(name); // A leftover error would keep health DOWN.
       var unused =
           reads.knows(name)
               ? reads.record(name, () -> rebinder.rebind(name))
@@ -87,7 +88,10 @@ final class BeanRefresh {
     }
   }
 
-  /** Or any push would undo a level that was set through the actuator. */
+  /**
+   * Rebinds the log levels only if a level property changed. Otherwise every pushed change would
+   * reset the levels that were set through Actuator.
+   */
   private void rebindLogLevels(LoggingRebinder rebinder, SelectiveEvent event) {
     String reader = LoggingRebinder.class.getName();
     Binder binder = Binder.get(context.getEnvironment());
@@ -99,7 +103,10 @@ final class BeanRefresh {
     }
   }
 
-  /** Leaves a subclass alone: it is the application's own, and decides for itself. */
+  /**
+   * Replaces the rebinder's event listener with an {@link Interceptor}. Subclasses are skipped,
+   * because they belong to the application and have their own logic.
+   */
   private <T extends ApplicationListener<EnvironmentChangeEvent>> void intercept(
       Class<T> type, BiConsumer<T, SelectiveEvent> onPush) {
     ApplicationEventMulticaster listeners =
@@ -119,7 +126,7 @@ final class BeanRefresh {
             });
   }
 
-  @SuppressWarnings("serial") // Its source, the context, cannot be serialized either.
+  @SuppressWarnings("serial") // Its source, the context, is not serializable either.
   private static final class SelectiveEvent extends EnvironmentChangeEvent {
     private final PropertyChanges changes;
 
@@ -129,7 +136,9 @@ final class BeanRefresh {
     }
   }
 
-  /** Listens in the place of a rebinder, and passes on all events but those of a push. */
+  /**
+   * Listens in place of a rebinder. Handles pushed changes itself and forwards all other events.
+   */
   private final class Interceptor implements ApplicationListener<EnvironmentChangeEvent>, Ordered {
     private final ApplicationListener<EnvironmentChangeEvent> rebinder;
     private final Consumer<SelectiveEvent> onPush;
@@ -140,7 +149,7 @@ final class BeanRefresh {
       this.onPush = onPush;
     }
 
-    /** Before the listeners without an order, which expect the new values in the beans. */
+    /** Runs before unordered listeners, which expect the beans to have the new values already. */
     @Override
     public int getOrder() {
       return LOWEST_PRECEDENCE - 1;

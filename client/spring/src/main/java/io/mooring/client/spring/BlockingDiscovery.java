@@ -7,7 +7,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 
-/** Blocks only for the first list of a service, and the first list of all names. */
+/**
+ * The blocking discovery client. It blocks only on the first lookup of each service and on the
+ * first listing of service names.
+ */
 final class BlockingDiscovery implements DiscoveryClient {
   private final LiveServices services;
   private final @Nullable DiscoveryClient eureka;
@@ -33,7 +36,7 @@ final class BlockingDiscovery implements DiscoveryClient {
     return await(services.names());
   }
 
-  /** The application works without Mooring, so its health does not depend on it. */
+  /** Always succeeds, because the application keeps working while Mooring is unavailable. */
   @Override
   public void probe() {}
 

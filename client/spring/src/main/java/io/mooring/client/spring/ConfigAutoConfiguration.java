@@ -23,7 +23,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Keeps the configuration current in an application that has imported it from Mooring. */
+/** Configures live reloading for an application that imports its configuration from Mooring. */
 @AutoConfiguration(after = MooringAutoConfiguration.class, before = RefreshAutoConfiguration.class)
 @ConditionalOnBean(ConfigReader.Imported.class)
 final class ConfigAutoConfiguration {
@@ -31,8 +31,8 @@ final class ConfigAutoConfiguration {
   private static final String STARTERS_CLIENT = "mooringClient";
 
   /**
-   * The client for reloads, which must connect as the import did. It is not itself a bean, so the
-   * application still finds one {@link MooringClient}.
+   * Holds the client used for reloads, which must have the same connection settings as the import.
+   * The client is not a bean itself, so the application still sees a single {@link MooringClient}.
    */
   record Connection(MooringClient client, boolean shared) implements AutoCloseable {
     @Override
@@ -43,7 +43,10 @@ final class ConfigAutoConfiguration {
     }
   }
 
-  /** A client that the application has declared may connect elsewhere. */
+  /**
+   * Shares only the starter's own client, since an application-defined client may connect to
+   * another cluster.
+   */
   @Bean
   Connection mooringConfigConnection(
       ConfigurableListableBeanFactory beans, ConfigReader.Imported imported) {
@@ -66,7 +69,7 @@ final class ConfigAutoConfiguration {
     return new ConfigReload(context, connection.client, imported, environments, reads);
   }
 
-  /** Takes the place and the name of Spring Cloud's bean. */
+  /** Replaces Spring Cloud's bean of the same name. */
   @Bean
   @ConditionalOnMissingBean
   @ConditionalOnProperty(name = "spring.cloud.refresh.enabled", matchIfMissing = true)
@@ -81,7 +84,10 @@ final class ConfigAutoConfiguration {
     return new ConfigWatch(connection.client, imported, reload);
   }
 
-  /** Makes {@code /actuator/refresh} and a {@code RefreshEvent} reload as a push does. */
+  /**
+   * Routes {@code /actuator/refresh} and {@code RefreshEvent} through the same reload logic as
+   * pushed changes.
+   */
   @Bean
   @ConditionalOnBootstrapDisabled
   @ConditionalOnMissingBean(ContextRefresher.class)
@@ -106,7 +112,10 @@ final class ConfigAutoConfiguration {
     };
   }
 
-  /** Not a health indicator: an application that has refused a change still serves. */
+  /**
+   * Reports the reload status as info rather than health, because an application that has rejected
+   * a change still serves requests.
+   */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(InfoContributor.class)
   static class InfoConfiguration {

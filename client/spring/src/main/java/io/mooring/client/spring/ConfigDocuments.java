@@ -32,10 +32,16 @@ import org.springframework.core.io.Resource;
 import org.springframework.util.StringUtils;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 
-/** Turns keys into property sources. Boot's loaders parse documents; each value knows its key. */
+/**
+ * Converts keys to property sources. Documents are parsed by Boot's loaders, and each value records
+ * its key as its origin.
+ */
 final class ConfigDocuments {
 
-  /** Of documents that differ only in these, a later one overrides, as with Boot's files. */
+  /**
+   * Document extensions in order of increasing precedence. As with Boot's files, this orders
+   * documents that otherwise have the same name.
+   */
   private static final List<String> EXTENSIONS = List.of("yaml", "yml", "properties");
 
   private static final ConfigurationPropertyName ACTIVATE =
@@ -45,7 +51,10 @@ final class ConfigDocuments {
   private static final List<ConfigurationPropertyName> CONDITIONS =
       List.of(ON_PROFILE, ON_PLATFORM);
 
-  /** An escaped ASCII character, or in the group any other character, escaped or not. */
+  /**
+   * Matches an escaped ASCII character, or a non-ASCII character (escaped or not), which is
+   * captured in group 1.
+   */
   private static final Pattern ESCAPE_OR_NON_ASCII =
       Pattern.compile("\\\\\\p{ASCII}|\\\\?(\\P{ASCII})");
 
@@ -55,13 +64,16 @@ final class ConfigDocuments {
     return formatRank(key) >= 0;
   }
 
-  /** Returns the precedence of a document's format, or -1 for a key that is one property. */
+  /** Returns the precedence of a document's format, or -1 if the key is a single property. */
   static int formatRank(String key) {
     return EXTENSIONS.indexOf(
         Objects.requireNonNullElse(StringUtils.getFilenameExtension(key), ""));
   }
 
-  /** Returns the sources of a directory's documents, and then one for all its other keys. */
+  /**
+   * Returns the property sources for a directory's documents, followed by one source for all of its
+   * other keys.
+   */
   static List<PropertySource<?>> sources(String directory, List<KeyValue> keys) {
     List<PropertySource<?>> sources = new ArrayList<>();
     Map<String, Object> properties = new LinkedHashMap<>();
@@ -84,9 +96,9 @@ final class ConfigDocuments {
   }
 
   /**
-   * Returns a source for each part of a document.
+   * Returns one property source for each part of a multi-document file.
    *
-   * @throws ConfigRefusal if it does not parse
+   * @throws ConfigRefusal if the document cannot be parsed
    */
   static List<PropertySource<?>> parse(KeyValue document) {
     if (!document.value().isText()) {
@@ -104,7 +116,7 @@ final class ConfigDocuments {
 
     for (PropertySource<?> part : parts) {
       List<String> names = List.of(((EnumerablePropertySource<?>) part).getPropertyNames());
-      // Spring gives this name to a YAML document that is a text or a list.
+      // Spring uses this property name if the top level of a YAML document is a scalar or a list.
       if (!names.isEmpty() && names.stream().allMatch(name -> name.matches("document(\\[.*)?"))) {
         throw malformed(document, ": the top level must be a mapping");
       }
@@ -131,7 +143,9 @@ final class ConfigDocuments {
     return new YamlPropertySourceLoader().load(describe(key), resource(key, text));
   }
 
-  /** Keys hold UTF-8, while Boot reads properties as ISO 8859-1. */
+  /**
+   * Escapes non-ASCII characters, because values are UTF-8 but Boot reads properties as ISO 8859-1.
+   */
   private static String escapeNonAscii(String text) {
     String withoutByteOrderMark = text.replaceFirst("^\ufeff", "");
     return ESCAPE_OR_NON_ASCII
@@ -148,7 +162,10 @@ final class ConfigDocuments {
         .collect(Collectors.joining());
   }
 
-  /** Boot ignores a misspelt condition, and would apply the part to all profiles. */
+  /**
+   * Detects a misspelled activation condition, which Boot would ignore, applying the part to all
+   * profiles.
+   */
   private static boolean isUnknownCondition(String property) {
     ConfigurationPropertyName name = ConfigurationPropertyName.adapt(property, '.');
     return ACTIVATE.isAncestorOf(name)
@@ -156,7 +173,8 @@ final class ConfigDocuments {
   }
 
   /**
-   * Reads a condition as Boot will. One with a placeholder depends on other sources, and passes.
+   * Validates a condition by binding it as Boot will. A condition with a placeholder is accepted,
+   * because its value depends on other sources.
    */
   private static boolean isMalformed(ConfigurationPropertyName condition, PropertySource<?> part) {
     Binder binder = new Binder(ConfigurationPropertySources.from(part));
@@ -177,7 +195,10 @@ final class ConfigDocuments {
     }
   }
 
-  /** Quotes nothing of the document, and has no cause that does, since values may be secret. */
+  /**
+   * Creates a parse error. Values may be secret, so the error neither quotes the document nor has a
+   * cause that might.
+   */
   private static ConfigRefusal malformed(KeyValue document, String why) {
     return new ConfigRefusal("cannot parse document " + document.key() + why);
   }

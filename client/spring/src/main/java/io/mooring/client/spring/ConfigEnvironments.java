@@ -21,9 +21,9 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Builds the property sources that a new start would have, without touching those of the running
- * application. Spring Cloud's refresher runs Boot's config data and all other post-processors, on
- * the sources with which this application began.
+ * Builds the property sources that the application would have after a restart, without modifying
+ * the live ones. It uses Spring Cloud's refresher to run Boot's config data processing and all
+ * other post-processors on the application's initial sources.
  */
 final class ConfigEnvironments {
 
@@ -34,22 +34,22 @@ final class ConfigEnvironments {
   private static final List<String> LAST = List.of("applicationInfo", "defaultProperties");
 
   /**
-   * The result of the post-processors.
+   * The result of running the post-processors.
    *
-   * @param added the names of the sources that they have added
+   * @param added the names of the sources that the post-processors added
    */
   record Processed(List<PropertySource<?>> sources, Set<String> added) {}
 
   private final SpringApplication application;
   private final List<PropertySource<?>> initial;
 
-  /** Takes the environment before any post-processor has run. */
+  /** Captures the initial sources. Must be called before any post-processor has run. */
   ConfigEnvironments(SpringApplication application, ConfigurableEnvironment environment) {
     this.application = application;
     this.initial = environment.getPropertySources().stream().toList();
   }
 
-  /** Returns a new environment with these sources, in which Boot's relaxed names work. */
+  /** Returns a new environment that contains these sources and supports Boot's relaxed names. */
   static StandardEnvironment of(Iterable<PropertySource<?>> sources) {
     StandardEnvironment environment =
         new StandardEnvironment() {
@@ -66,7 +66,7 @@ final class ConfigEnvironments {
   }
 
   /**
-   * Returns a context, yet to be refreshed, that sees the application's beans but not its events.
+   * Returns an unrefreshed scratch context that shares the application's beans but not its events.
    */
   static GenericApplicationContext beside(ConfigurableApplicationContext context) {
     GenericApplicationContext scratch = new GenericApplicationContext();
@@ -75,7 +75,10 @@ final class ConfigEnvironments {
     return scratch;
   }
 
-  /** Runs the post-processors as at a start at which the import finds what the reader supplies. */
+  /**
+   * Runs the post-processors as Boot does at startup, with {@code reader} supplying the imported
+   * keys.
+   */
   Processed process(ConfigurableApplicationContext context, ConfigImport.Reader reader) {
     StandardEnvironment environment = of(initial);
     environment.setActiveProfiles(context.getEnvironment().getActiveProfiles());
@@ -102,9 +105,10 @@ final class ConfigEnvironments {
   }
 
   /**
-   * Returns the application's sources, with those of one run of the post-processors in the place of
-   * those of an earlier run. Spring Cloud would keep a source that is gone, such as that of a
-   * deleted document, or that of the last {@code {cipher}} value.
+   * Returns the application's sources, with those added by the {@code earlier} post-processor run
+   * replaced by those added by the {@code later} run. Unlike Spring Cloud, this drops a source that
+   * no longer exists, such as the source for a deleted document or for the last {@code {cipher}}
+   * value.
    */
   static List<PropertySource<?>> updated(
       ConfigurableApplicationContext context, Processed earlier, Processed later) {
@@ -125,7 +129,10 @@ final class ConfigEnvironments {
     return sources.stream().toList();
   }
 
-  /** Jasypt wraps new sources only after a change's event, and until then readers see ENC(...). */
+  /**
+   * Wraps new sources for Jasypt up front. Jasypt itself does so only after the change event, and
+   * until then readers would see {@code ENC(...)}.
+   */
   private static void wrapForJasypt(
       ConfigurableApplicationContext context, MutablePropertySources sources) {
     Object converter = OptionalBeans.find(context, JASYPT_CONVERTER);
@@ -138,10 +145,10 @@ final class ConfigEnvironments {
     }
   }
 
-  /** Changes the sources of a running application from one list to another. */
+  /** Replaces the sources {@code from} with the sources {@code to} in a running application. */
   static void switchOver(
       MutablePropertySources sources, List<PropertySource<?>> from, List<PropertySource<?>> to) {
-    // Or a reader might miss a property that moves from one source to another.
+    // Without this overlay, a concurrent reader could miss a property that moves between sources.
     PropertySource<?> cover = new Cover(to);
     sources.addFirst(cover);
     String previous = cover.getName();
@@ -173,7 +180,10 @@ final class ConfigEnvironments {
     return names;
   }
 
-  /** Answers for a whole list of sources, while they are put in place one by one. */
+  /**
+   * An overlay that serves the properties of all the new sources while they are installed one by
+   * one.
+   */
   private static final class Cover extends PropertySource<List<PropertySource<?>>> {
     Cover(List<PropertySource<?>> sources) {
       super("mooring-switch-over", new ArrayList<>(sources));
@@ -192,7 +202,10 @@ final class ConfigEnvironments {
     }
   }
 
-  /** Spring Cloud knows how to find and create the post-processors of each version of Boot. */
+  /**
+   * Extends Spring Cloud's refresher, which can find and create the post-processors for every Boot
+   * version.
+   */
   private static final class PostProcessors extends ConfigDataContextRefresher {
     private final StandardEnvironment environment;
 

@@ -20,30 +20,35 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.PropertySource;
 
 /**
- * {@code spring.config.import=mooring:} imports the directories of all applications and of this
- * one; {@code mooring:NAME} imports one other directory. Boot gets each part of each document as a
- * property source of its own, and activates and combines them as it does those of files.
+ * Implements {@code spring.config.import} for Mooring. The location {@code mooring:} imports the
+ * shared directory and the application's own; {@code mooring:NAME} imports the named directory.
+ * Each part of each document becomes a separate property source, which Boot activates and merges
+ * just as it does for files.
  */
 final class ConfigImport
     implements ConfigDataLocationResolver<ConfigImport.Directory>,
         ConfigDataLoader<ConfigImport.Directory> {
 
-  /** The name of the property source, and of its one property, that carries a {@link Reader}. */
+  /** The name of both the property source that carries a {@link Reader} and its only property. */
   static final String READER = "mooring-import-reader";
 
   private static final String PREFIX = "mooring:";
 
   /**
-   * One location of {@code spring.config.import}.
+   * One {@code spring.config.import} location.
    *
-   * @param name what follows the prefix
-   * @param binder has the properties that Boot has loaded so far
+   * @param name the text after the {@code mooring:} prefix
+   * @param binder a binder for the properties that Boot has loaded so far
    */
   record Request(String name, boolean optional, Binder binder, Profiles profiles, Log log) {}
 
-  /** Supplies the keys: from Mooring at the start, and from a snapshot for a reload. */
+  /**
+   * Supplies the keys, from Mooring at startup and from a {@link ConfigSnapshot} during a reload.
+   */
   interface Reader {
-    /** Returns the keys of each directory. A later directory or document overrides. */
+    /**
+     * Returns the keys in each directory. Later directories and documents override earlier ones.
+     */
     Map<String, List<KeyValue>> read(Request request);
   }
 
@@ -54,8 +59,8 @@ final class ConfigImport
   }
 
   /**
-   * Returns a source that makes the import use a reader. Boot's own place for such an object, the
-   * bootstrap context, is in different packages in Boot 3 and 4.
+   * Returns a property source that passes {@code reader} to the import. Boot's bootstrap context
+   * would be the usual way, but its package differs between Boot 3 and 4.
    */
   static PropertySource<?> using(Reader reader) {
     return new MapPropertySource(READER, Map.of(READER, reader));
@@ -67,7 +72,7 @@ final class ConfigImport
     return location.hasPrefix(PREFIX);
   }
 
-  /** Nothing is read before the profiles are known. */
+  /** Resolves nothing, because the keys cannot be read until the profiles are known. */
   @Override
   public List<Directory> resolve(
       ConfigDataLocationResolverContext context, ConfigDataLocation location) {
@@ -84,7 +89,7 @@ final class ConfigImport
               + " member addresses in mooring.endpoints");
     }
     Binder binder = context.getBinder();
-    // There is none if config data is loaded without a SpringApplication.
+    // No reader is registered if config data is loaded without a SpringApplication.
     Reader reader =
         binder
             .bind(READER, Reader.class)
@@ -94,7 +99,7 @@ final class ConfigImport
     reader
         .read(new Request(name, location.isOptional(), binder, profiles, log))
         .forEach((path, keys) -> directories.add(new Directory(path, keys)));
-    // Boot takes a location without any resource for one that is missing.
+    // Boot treats a location that resolves to no resources as missing.
     return directories.isEmpty() ? List.of(new Directory(name, List.of())) : directories;
   }
 
@@ -107,7 +112,10 @@ final class ConfigImport
         ConfigData.Option.IGNORE_IMPORTS);
   }
 
-  /** Equal by its path, so that Boot loads it once however many locations name it. */
+  /**
+   * An imported directory. Equality is based on the path, so Boot loads a directory only once even
+   * if several locations refer to it.
+   */
   static final class Directory extends ConfigDataResource {
     private final String path;
     private final List<KeyValue> keys;

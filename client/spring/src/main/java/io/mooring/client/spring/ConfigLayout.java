@@ -15,15 +15,17 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.util.StringUtils;
 
 /**
- * Which directories and keys an application imports, and in which order. Documents are named as
- * Boot names files. Config Server is Boot with {@code spring.config.name=application,APPLICATION},
- * so {@code shop.yml} and {@code shop-prod.yml} are such names, too.
+ * Determines which directories and keys an application imports, and in what order.
  *
- * @param root the directory of the namespace's configuration
+ * <p>Document names follow Boot's file naming rules. Config Server is equivalent to Boot with
+ * {@code spring.config.name=application,APPLICATION}, so {@code shop.yml} and {@code shop-prod.yml}
+ * are recognized too.
+ *
+ * @param root the namespace's configuration directory
  * @param ownName the name of the application's own directory
- * @param fileNames the names after which a hyphen introduces a profile, in any directory
- * @param profiles a later one overrides
- * @param importsDefault whether {@code mooring:} is among the locations
+ * @param fileNames the base names that may be followed by a hyphen and a profile, in any directory
+ * @param profiles the active profiles; later ones override earlier ones
+ * @param importsDefault whether the locations include a plain {@code mooring:}
  */
 record ConfigLayout(
     String root,
@@ -32,10 +34,15 @@ record ConfigLayout(
     List<String> profiles,
     boolean importsDefault) {
 
-  /** The name of the directory of all applications, and Boot's default name of a file. */
+  /**
+   * The name of the directory shared by all applications, which is also Boot's default file name.
+   */
   static final String SHARED = "application";
 
-  /** Takes the layout of the application's earlier location, if there was one. */
+  /**
+   * Creates the layout for a location. {@code earlier} is the layout for the application's previous
+   * location, or null if this is the first.
+   */
   static ConfigLayout of(
       ConfigSettings settings, ConfigImport.Request request, @Nullable ConfigLayout earlier) {
     List<String> fileNames = new ArrayList<>(List.of(SHARED, settings.name()));
@@ -51,7 +58,10 @@ record ConfigLayout(
         request.name().isEmpty() || (earlier != null && earlier.importsDefault));
   }
 
-  /** Returns the directories of the location {@code mooring:NAME}. A later one overrides. */
+  /**
+   * Returns the directories for the location {@code mooring:NAME}, in order of increasing
+   * precedence.
+   */
   List<String> directories(String name) {
     Set<String> directories = new LinkedHashSet<>();
     for (String each : name.isEmpty() ? List.of(SHARED, ownName) : List.of(name)) {
@@ -61,7 +71,10 @@ record ConfigLayout(
     return List.copyOf(directories);
   }
 
-  /** Leaves out the documents of inactive profiles, and sorts so that a later key overrides. */
+  /**
+   * Drops the documents for inactive profiles and sorts the remaining keys by increasing
+   * precedence.
+   */
   List<KeyValue> select(List<KeyValue> keys) {
     Comparator<String> order =
         Comparator.<String>comparingInt(this::profileRank)
@@ -75,12 +88,13 @@ record ConfigLayout(
   }
 
   /**
-   * Gives Config Server's order to an application that has a document with its name. There any
-   * profile outranks any name: {@code application.yml}, {@code shop.yml}, {@code
-   * application-prod.yml}, {@code shop-prod.yml}. So the shared documents of profiles move into the
-   * application's own directory, each before its own of that profile.
+   * Applies Config Server's precedence if the application has a document named after it. In Config
+   * Server, the profile outranks the name: {@code application.yml}, {@code shop.yml}, {@code
+   * application-prod.yml}, {@code shop-prod.yml}. To match that, each shared profile-specific
+   * document moves into the application's directory, just before the application's own documents
+   * for that profile.
    *
-   * @param directories the keys of each, in the order of {@link #select}
+   * @param directories the keys in each directory, ordered as by {@link #select}
    */
   Map<String, List<KeyValue>> interleave(Map<String, List<KeyValue>> directories) {
     String sharedPath = root + SHARED + "/";
@@ -104,7 +118,10 @@ record ConfigLayout(
     return result;
   }
 
-  /** Returns 0 for a key of all profiles, more for an active profile, and -1 for another. */
+  /**
+   * Returns 0 if the key applies to all profiles, a positive rank for an active profile, and -1 for
+   * an inactive one.
+   */
   private int profileRank(String key) {
     String profile = profileOf(key);
     if (profile == null) {
@@ -113,7 +130,11 @@ record ConfigLayout(
     return profiles.contains(profile) ? profiles.indexOf(profile) + 1 : -1;
   }
 
-  /** Documents apply by name, but {@code account.yml} must not precede {@code application.yml}. */
+  /**
+   * Returns the name by which a document is sorted. Documents apply in name order, except that one
+   * named after the application, such as {@code account.yml}, must not precede {@code
+   * application.yml}.
+   */
   private String sortName(String key) {
     String name = StringUtils.stripFilenameExtension(key) + ".";
     if (!hasApplicationsName(key)) {
@@ -127,7 +148,10 @@ record ConfigLayout(
     return name.compareTo(shared) > 0 ? name : shared;
   }
 
-  /** Whether a document is named after the application or its directory, with a profile or not. */
+  /**
+   * Returns whether a document is named after the application or its directory, ignoring any
+   * profile suffix.
+   */
   private boolean hasApplicationsName(String key) {
     String name = fileNameOf(key);
     return name != null
@@ -141,7 +165,10 @@ record ConfigLayout(
     return name == null || name.equals(stem) ? null : stem.substring(name.length() + 1);
   }
 
-  /** Returns the longest known name that a document has, alone or before a hyphen. */
+  /**
+   * Returns the longest known base name that matches the document, with or without a profile
+   * suffix, or null if there is none.
+   */
   private @Nullable String fileNameOf(String key) {
     if (!ConfigDocuments.isDocument(key)) {
       return null;
@@ -159,8 +186,8 @@ record ConfigLayout(
   }
 
   /**
-   * Returns the documents that apply to all profiles, though their names suggest one: {@code
-   * db-prod.yml} beside {@code db.yml}.
+   * Returns the documents that look profile-specific but apply to all profiles, such as {@code
+   * db-prod.yml} next to {@code db.yml}.
    */
   List<String> misleadingNames(List<KeyValue> keys) {
     List<String> documents =

@@ -16,14 +16,14 @@ import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the imported directories from Mooring at the start, and says what it has read. */
+/** Reads the imported directories from Mooring at startup, and logs what it found. */
 final class ConfigReader implements ConfigImport.Reader {
 
   /**
-   * What the start has imported.
+   * The result of the import at startup.
    *
-   * @param directories also those that could not be read
-   * @param optional whether the application may do without all of them
+   * @param directories all imported directories, including those that could not be read
+   * @param optional whether every location is optional
    */
   record Imported(
       ConfigSettings settings,
@@ -71,12 +71,12 @@ final class ConfigReader implements ConfigImport.Reader {
     return snapshot.select(layout, request.name());
   }
 
-  /** Returns the settings of the import, or null if the application has no import. */
+  /** Returns the import settings, or null if the application has no Mooring import. */
   @Nullable ConfigSettings settings() {
     return settings;
   }
 
-  /** Only for an import that is enabled. */
+  /** Returns the result of the import, which must be enabled. */
   Imported imported() {
     return new Imported(
         Objects.requireNonNull(settings),
@@ -113,7 +113,7 @@ final class ConfigReader implements ConfigImport.Reader {
                 .formatted(properties.endpoints(), read.revision(), String.join(", ", contents))));
   }
 
-  /** Names the documents, and counts the other keys. */
+  /** Lists the documents by name and counts the other keys. */
   private static String summary(String directory, List<KeyValue> keys) {
     List<String> parts = new ArrayList<>();
     for (KeyValue found : keys) {
@@ -128,7 +128,10 @@ final class ConfigReader implements ConfigImport.Reader {
     return parts.isEmpty() ? "(empty)" : "(" + String.join(", ", parts) + ")";
   }
 
-  /** The refusal of a transaction does not say which of its reads is denied. */
+  /**
+   * Finds the denied paths by reading each one separately, because a rejected transaction does not
+   * say which read was denied.
+   */
   private static List<String> forbidden(BlockingClient store, List<String> paths) {
     List<String> forbidden = new ArrayList<>();
     for (String path : paths) {

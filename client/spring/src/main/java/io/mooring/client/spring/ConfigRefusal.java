@@ -19,13 +19,17 @@ import org.springframework.validation.FieldError;
 import org.springframework.validation.ObjectError;
 
 /**
- * Why a configuration cannot be used. It is safe to log: values may be secret, and most exceptions
- * quote them, so it has no cause and takes over only messages that are known to quote none.
+ * Explains why a configuration was rejected, in a form that is safe to log. Values may be secret
+ * and most exceptions quote them, so this exception has no cause and copies only messages known to
+ * contain no values.
  */
 final class ConfigRefusal extends IllegalStateException {
   private static final long serialVersionUID = 1;
 
-  /** How Spring Cloud reports a {@code {cipher}} value, by the name of its property. */
+  /**
+   * The prefix of Spring Cloud's error for an undecryptable {@code {cipher}} value. That message
+   * contains only the property name.
+   */
   private static final String CANNOT_DECRYPT = "Cannot decrypt: key=";
 
   private final boolean retryable;
@@ -39,7 +43,7 @@ final class ConfigRefusal extends IllegalStateException {
     this.retryable = retryable;
   }
 
-  /** Returns whether the cause may end without a change in Mooring. */
+  /** Returns whether a retry may succeed without any change in Mooring. */
   boolean isRetryable() {
     return retryable;
   }
@@ -48,12 +52,12 @@ final class ConfigRefusal extends IllegalStateException {
     return Objects.requireNonNull(getMessage());
   }
 
-  /** Replaces control characters, with which a key could forge lines of the log. */
+  /** Replaces control characters, so that a key cannot forge log lines. */
   static String printable(String text) {
     return text.replaceAll("\\p{Cntrl}", "?");
   }
 
-  /** Describes a failure without any value. */
+  /** Describes a failure without revealing any property value. */
   static String reasonOf(Throwable failure) {
     String subject = null;
     for (Throwable cause : causes(failure)) {
@@ -75,7 +79,7 @@ final class ConfigRefusal extends IllegalStateException {
     return printable(Objects.requireNonNullElse(subject, "the application") + " " + fault(failure));
   }
 
-  /** Says what is wrong, as the predicate of a sentence. */
+  /** Describes a failure as a verb phrase, such as "has a value that cannot be converted". */
   static String fault(Throwable failure) {
     for (Throwable cause : causes(failure)) {
       if (cause instanceof PlaceholderResolutionException) {
@@ -95,7 +99,7 @@ final class ConfigRefusal extends IllegalStateException {
         + (stack.length == 0 ? "" : " at " + stack[0]);
   }
 
-  /** Returns a bean's name as the application has written it. */
+  /** Returns the bean name that the application declared, without the scoped target prefix. */
   static String beanName(String name) {
     return ScopedProxyUtils.isScopedTarget(name)
         ? ScopedProxyUtils.getOriginalBeanName(name)

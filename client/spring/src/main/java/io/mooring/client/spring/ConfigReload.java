@@ -14,19 +14,22 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.PropertySource;
 
 /**
- * Gives the running application the environment that a new start would have. A reload reads all
- * directories in one transaction, builds that environment, tries it on the beans, and switches to
- * it. If any step fails, the change is refused as a whole, and the application keeps what it has.
+ * Updates the running application to the environment that it would have after a restart. A reload
+ * reads all directories in one transaction, builds the new environment, validates it against the
+ * beans, and switches to it. If any step fails, the whole change is rejected and the application
+ * keeps its current configuration.
  */
 final class ConfigReload implements SmartInitializingSingleton {
 
   private static final System.Logger LOG = System.getLogger(ConfigReload.class.getName());
 
   /**
-   * What the application runs with.
+   * The state of the application's configuration.
    *
-   * @param revision that of the keys in effect; 0 while an optional import has read nothing
-   * @param refused why it differs from what Mooring holds; empty if it does not
+   * @param revision the revision of the keys in effect; 0 if an optional import has not read
+   *     anything yet
+   * @param refused the reasons why the configuration differs from what is stored in Mooring; empty
+   *     if they match
    */
   record Status(long revision, List<String> refused) {}
 
@@ -38,7 +41,7 @@ final class ConfigReload implements SmartInitializingSingleton {
 
   private ConfigSnapshot applied;
 
-  /** What the post-processors make of {@link #applied}; null until they have first succeeded. */
+  /** The post-processors' result for {@link #applied}. Null until they first succeed. */
   private @Nullable Processed processed;
 
   private volatile Status status;
@@ -58,13 +61,14 @@ final class ConfigReload implements SmartInitializingSingleton {
     status = new Status(applied.revision(), malformedIn(applied));
   }
 
-  /** Beans, too, can add property sources. */
+  /** Checks the import settings again, because beans can also add property sources. */
   @Override
   public void afterSingletonsInstantiated() {
     imported.settings().requireFinalIn(context.getEnvironment());
     switcher.prepare();
     try {
-      // By the first reload a file may be gone, and its source would not be known as removable.
+      // Run the post-processors now. If a file were deleted before the first reload, we would not
+      // know that its source is removable.
       var unused = processed();
     } catch (ConfigRefusal e) {
       LOG.log(Level.DEBUG, "Cannot prepare for configuration reloads yet: " + e.reason());
@@ -76,10 +80,10 @@ final class ConfigReload implements SmartInitializingSingleton {
   }
 
   /**
-   * Applies what has changed in Mooring, or reports why not.
+   * Applies any changes made in Mooring, or reports why they were rejected.
    *
-   * @throws MooringException if it cannot be read
-   * @throws ConfigRefusal if the application keeps its configuration
+   * @throws MooringException if the keys cannot be read
+   * @throws ConfigRefusal if the change is rejected and the current configuration is kept
    */
   synchronized void update() {
     ConfigSnapshot next = read();
@@ -91,11 +95,12 @@ final class ConfigReload implements SmartInitializingSingleton {
   }
 
   /**
-   * Reloads on request, even if nothing has changed in Mooring: files and other imports may have.
-   * It refreshes all beans, as Spring Cloud does, since they may read more than properties.
+   * Reloads on demand, even if nothing changed in Mooring, because files and other imports may have
+   * changed. Like Spring Cloud, this refreshes all beans, since they may depend on more than
+   * properties.
    *
-   * @return the names of the properties that have changed
-   * @throws ConfigRefusal if the application keeps its configuration
+   * @return the names of the changed properties
+   * @throws ConfigRefusal if the change is rejected and the current configuration is kept
    */
   synchronized Set<String> refresh() {
     ConfigSnapshot next;
@@ -162,7 +167,8 @@ final class ConfigReload implements SmartInitializingSingleton {
   }
 
   /**
-   * Only a source that the post-processors can make again may be removed when they no longer do.
+   * Returns the post-processors' result for the applied snapshot. A reload may remove only the
+   * sources in this result, and does so when the post-processors stop producing them.
    */
   private synchronized Processed processed() {
     if (processed == null) {
@@ -176,7 +182,7 @@ final class ConfigReload implements SmartInitializingSingleton {
       return environments.process(
           context, request -> snapshot.select(imported.layout(), request.name()));
     } catch (RuntimeException e) {
-      // Another import, such as Vault, may be unavailable for a while.
+      // Another import, such as Vault, may be temporarily unavailable.
       throw new ConfigRefusal(ConfigRefusal.reasonOf(e), /* retryable= */ true);
     }
   }

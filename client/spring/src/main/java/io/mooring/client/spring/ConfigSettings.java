@@ -10,7 +10,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
 /**
- * The properties that decide what the import reads, and from where.
+ * The properties that determine what the import reads, and from which cluster.
  *
  * @param name the name of the application's own directory
  */
@@ -26,7 +26,10 @@ record ConfigSettings(boolean enabled, MooringProperties properties, String name
     return new ConfigSettings(enabled, properties, name);
   }
 
-  /** Refuses an environment in which the rest of the application would get other settings. */
+  /**
+   * Throws {@link ConfigRefusal} if the rest of the application would see different settings in
+   * this environment than the import used.
+   */
   void requireFinalIn(Environment environment) {
     ConfigSettings last = of(Binder.get(environment));
     if (!enabled && !last.enabled) {

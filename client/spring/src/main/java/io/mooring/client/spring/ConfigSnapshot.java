@@ -19,20 +19,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that an application imports, as they were at one revision. A document that does not
- * parse is replaced by its last version that does, or left out if there is none.
+ * An application's imported keys at a single revision. A document that cannot be parsed is replaced
+ * by its latest valid version, or omitted if it has none.
  *
- * @param directories the keys of each directory, in the order of {@link ConfigLayout#select}
+ * @param directories the keys in each directory, ordered as by {@link ConfigLayout#select}
  */
 record ConfigSnapshot(
     long revision, Map<String, List<KeyValue>> directories, List<Malformed> malformed) {
 
   static final ConfigSnapshot EMPTY = new ConfigSnapshot(0, Map.of(), List.of());
 
-  /** Versions of a document among which to look for one that parses. */
+  /** Maximum number of versions of a document to search for a valid one. */
   private static final int VERSIONS = 20;
 
-  /** Why a document does not parse, and the version that is used instead. */
+  /** A document that cannot be parsed: the reason, and the version used instead, if any. */
   record Malformed(String reason, @Nullable KeyValue lastGood) {
     @Override
     public String toString() {
@@ -43,9 +43,10 @@ record ConfigSnapshot(
   }
 
   /**
-   * Reads directories in one transaction.
+   * Reads the directories in one transaction.
    *
-   * @param previous supplies the last good version of a document whose history is compacted
+   * @param previous the fallback for a document's last valid version if its history has been
+   *     compacted
    */
   static ConfigSnapshot read(
       BlockingClient store,
@@ -87,7 +88,10 @@ record ConfigSnapshot(
     }
   }
 
-  /** The history comes first, so that running and starting instances take the same version. */
+  /**
+   * Returns the latest valid version of a document, or null. The history takes priority over {@code
+   * previous}, so that running and newly started instances choose the same version.
+   */
   private static @Nullable KeyValue lastGood(
       BlockingClient store, Bytes key, ConfigSnapshot previous) {
     return Stream.concat(store.history(key, VERSIONS).stream(), previous.keys())
@@ -96,7 +100,7 @@ record ConfigSnapshot(
         .orElse(null);
   }
 
-  /** Returns a snapshot with the directories of both, and the older of the two revisions. */
+  /** Merges the directories of two snapshots. The result has the older revision. */
   ConfigSnapshot and(ConfigSnapshot later) {
     Map<String, List<KeyValue>> both = new LinkedHashMap<>(directories);
     both.putAll(later.directories);
@@ -106,7 +110,10 @@ record ConfigSnapshot(
         Stream.concat(malformed.stream(), later.malformed.stream()).distinct().toList());
   }
 
-  /** Returns the keys of the location {@code mooring:NAME}. A later directory or key overrides. */
+  /**
+   * Returns the keys for the location {@code mooring:NAME}. Later directories and keys override
+   * earlier ones.
+   */
   Map<String, List<KeyValue>> select(ConfigLayout layout, String name) {
     Map<String, List<KeyValue>> all = layout.interleave(directories);
     Map<String, List<KeyValue>> selected = new LinkedHashMap<>();
@@ -114,7 +121,7 @@ record ConfigSnapshot(
     return selected;
   }
 
-  /** Returns the keys that are new, gone or have another value. */
+  /** Returns the keys that were added, removed or modified. */
   Set<String> changedSince(ConfigSnapshot older) {
     Map<String, Bytes> before = older.values();
     Map<String, Bytes> after = values();
@@ -134,7 +141,7 @@ record ConfigSnapshot(
     return directories.values().stream().flatMap(List::stream);
   }
 
-  /** Leaves out the values. */
+  /** Omits the values. */
   @Override
   public String toString() {
     return directories.keySet() + " at revision " + revision;

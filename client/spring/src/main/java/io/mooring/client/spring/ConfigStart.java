@@ -15,12 +15,12 @@ import org.springframework.core.Ordered;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
- * Accompanies the import through the start of one application. It finds the settings for the
- * import, and leaves as beans what a reload needs to do the same again.
+ * Supports the config import during application startup. It resolves the import settings, and then
+ * registers the beans that a reload needs to repeat the import.
  */
 final class ConfigStart implements ApplicationListener<SpringApplicationEvent>, Ordered {
 
-  /** Directly before Boot's listener that runs the post-processors of the environment. */
+  /** Immediately before the Boot listener that runs the environment post-processors. */
   private static final int ORDER = Ordered.HIGHEST_PRECEDENCE + 9;
 
   private record Start(ConfigReader reader, ConfigEnvironments environments) {}
@@ -49,8 +49,9 @@ final class ConfigStart implements ApplicationListener<SpringApplicationEvent>, 
   }
 
   /**
-   * Boot resolves an import before it loads the files of the profiles, which may set the endpoints
-   * or the namespace. So this loads all config data but Mooring's once beforehand.
+   * Resolves the import settings. Boot resolves an import before it loads profile-specific files,
+   * but those files may set the endpoints or the namespace. This method therefore loads all config
+   * data except Mooring's in a preliminary pass.
    */
   private static ConfigSettings settings(
       SpringApplication application,
@@ -63,8 +64,8 @@ final class ConfigStart implements ApplicationListener<SpringApplicationEvent>, 
       ConfigDataEnvironmentPostProcessor.applyTo(local);
       new DecryptEnvironmentPostProcessor().postProcessEnvironment(local, application);
     } catch (RuntimeException e) {
-      // Another import or the decryption may need a value from Mooring. Boot reports any other
-      // fault itself, and finish() refuses settings that turn out not to be final.
+      // Another import, or decryption, may need a value from Mooring. Boot reports any other error
+      // itself, and finish() rejects the settings if they turn out not to be final.
       return ConfigSettings.of(request.binder());
     }
     return ConfigSettings.of(Binder.get(local));

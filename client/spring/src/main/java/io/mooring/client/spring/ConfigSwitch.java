@@ -13,24 +13,28 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.PropertySource;
 
 /**
- * Switches the running application to new property sources, and back if it fails with them.
+ * Switches the running application to new property sources, and rolls back if they cause a failure.
  *
- * <p>A {@link ConfigTrial} cannot foresee a {@code @RefreshScope} bean whose own code rejects a
- * value. Spring has destroyed the old bean by then, and a request may be the first to create the
- * new one. Such a request switches back itself and tries again, so it does not fail. It cannot wait
- * for the switching thread instead, which may be waiting for that request to leave the bean.
+ * <p>A {@link ConfigTrial} cannot predict that a {@code @RefreshScope} bean's own code will reject
+ * a value. By then Spring has destroyed the old bean, and a request thread may be the first to
+ * create the new one. That thread performs the rollback itself and retries, so the request does not
+ * fail. It cannot wait for the switching thread to roll back, because that thread may be waiting
+ * for the request to leave the bean.
  */
 final class ConfigSwitch {
 
   private static final System.Logger LOG = System.getLogger(ConfigSwitch.class.getName());
 
-  /** The lock is held while listeners run, and these may need a bean that a request has locked. */
+  /**
+   * Avoids a deadlock: listeners run while the lock is held, and may need a bean that a request
+   * thread has locked.
+   */
   private static final int LOCK_TIMEOUT_S = 10;
 
   /**
-   * A change of the environment.
+   * An environment change.
    *
-   * @param refreshAll whether to refresh the beans that it does not concern, too
+   * @param refreshAll whether to also refresh the beans that the change does not affect
    */
   record Change(
       List<PropertySource<?>> before,
@@ -43,7 +47,7 @@ final class ConfigSwitch {
   private final ConfigurableApplicationContext context;
   private final BeanRefresh beans;
 
-  /** Guards the two fields below, and the sources of the environment. */
+  /** Guards {@link #pending}, {@link #failure} and the environment's property sources. */
   private final ReentrantLock lock = new ReentrantLock();
 
   /** The change that is in effect but may still be rolled back. */
@@ -56,7 +60,7 @@ final class ConfigSwitch {
     beans = new BeanRefresh(context, reads);
   }
 
-  /** Called once, when the proxies of the {@code @RefreshScope} beans exist. */
+  /** Must be called once, after the {@code @RefreshScope} proxies have been created. */
   void prepare() {
     beans.interceptRebinders();
     for (String target : beans.refreshScoped()) {
@@ -71,18 +75,21 @@ final class ConfigSwitch {
     }
   }
 
-  /** Replaces the sources without an event, for a change that alters no property. */
+  /** Replaces the sources without publishing an event, for a change that affects no property. */
   void applySilently(Change change) {
     switchOver(change.before, change.after);
   }
 
-  /** Applies a change, or throws with the earlier sources in place. One thread at a time. */
+  /**
+   * Applies a change. On failure, restores the previous sources and throws. Must not be called
+   * concurrently.
+   */
   void apply(Change change) {
     ConfigUndo undo = new ConfigUndo(context.getBeanFactory(), change.properties.names());
     try {
       begin(change, undo);
       beans.destroy(change);
-      // A bad value must fail here, and not in the next call of a bean.
+      // Create the beans now, so that a bad value fails here rather than on a bean's next call.
       for (String name : beans.refreshScoped()) {
         if (!context.getBeanFactory().getBeanDefinition(name).isLazyInit()) {
           var unused = context.getBean(name);
@@ -98,7 +105,7 @@ final class ConfigSwitch {
     }
     RuntimeException cause = end();
     if (cause != null) {
-      beans.destroy(change); // Other beans may have taken the change.
+      beans.destroy(change); // Other beans may already have the new values.
       throw cause;
     }
   }
@@ -115,7 +122,9 @@ final class ConfigSwitch {
     }
   }
 
-  /** Returns why the change was rolled back, or null if it stays. */
+  /**
+   * Ends the pending change. Returns the failure that caused a rollback, or null if there was none.
+   */
   private @Nullable RuntimeException end() {
     lock.lock();
     try {
@@ -148,8 +157,11 @@ final class ConfigSwitch {
     ConfigEnvironments.switchOver(context.getEnvironment().getPropertySources(), from, to);
   }
 
-  /** Supplies the proxy of a {@code @RefreshScope} bean with the current bean. */
-  @SuppressWarnings("serial") // The application's proxies are not serialized while it runs.
+  /**
+   * Supplies the current target to a {@code @RefreshScope} proxy. If the target cannot be created,
+   * rolls back the pending change and retries.
+   */
+  @SuppressWarnings("serial") // A running application's proxies are never serialized.
   private final class GuardedTarget extends SimpleBeanTargetSource {
     @Override
     public Object getTarget() throws Exception {
@@ -162,7 +174,7 @@ final class ConfigSwitch {
         try {
           rollBack(e);
           if (failure == null) {
-            throw e; // The last change was not rolled back, so a second try would be no different.
+            throw e; // Nothing was rolled back, so a retry would fail too.
           }
         } finally {
           lock.unlock();

@@ -26,10 +26,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Tries an environment on the application's beans before the application sees it. Boot binds and
+ * Validates an environment against the application's beans before it takes effect. Boot binds and
  * validates a throwaway copy of each {@code @ConfigurationProperties} bean, and Spring resolves the
- * {@code @Value}s of the beans that are created again. It does not create those beans, since a
- * second one might compete with the first for a port or a file.
+ * {@code @Value} expressions of the beans that will be recreated. Those beans are not instantiated,
+ * because a second instance might compete with the first for a port or a file.
  */
 final class ConfigTrial implements AutoCloseable {
 
@@ -50,9 +50,9 @@ final class ConfigTrial implements AutoCloseable {
   }
 
   /**
-   * Checks an environment.
+   * Validates the candidate environment.
    *
-   * @throws ConfigRefusal if a bean cannot take it
+   * @throws ConfigRefusal if it is invalid for any bean
    */
   static void check(ConfigurableApplicationContext context, ConfigurableEnvironment candidate) {
     Set<String> bound = Set.of(context.getBeanNamesForAnnotation(ConfigurationProperties.class));
@@ -60,7 +60,8 @@ final class ConfigTrial implements AutoCloseable {
         ConfigTrial control = new ConfigTrial(context, context.getEnvironment())) {
       for (String name : context.getBeanDefinitionNames()) {
         String fault = trial.faultOf(name, bound.contains(name));
-        // A bean that also fails with the present values needs something that a trial lacks.
+        // If a bean also fails with the current values, it needs something that the scratch context
+        // doesn't provide, so the change is not at fault.
         if (fault != null && control.faultOf(name, bound.contains(name)) == null) {
           throw new ConfigRefusal(fault);
         }
@@ -100,7 +101,7 @@ final class ConfigTrial implements AutoCloseable {
     if (AutoCloseable.class.isAssignableFrom(type) || !hasDefaultConstructor(type)) {
       return;
     }
-    // Boot looks for the annotations of a @Bean method in the definition.
+    // Boot needs the bean definition to find the annotations on a @Bean method.
     scratch.registerBeanDefinition(name, definition.cloneBeanDefinition());
     try {
       scratch
@@ -140,7 +141,7 @@ final class ConfigTrial implements AutoCloseable {
     }
   }
 
-  /** Returns each field and parameter of a bean through which it might get something. */
+  /** Returns every field and parameter of a bean that could be an injection point. */
   static List<DependencyDescriptor> injectionPoints(RootBeanDefinition definition, Class<?> type) {
     List<Executable> executables = new ArrayList<>();
     Method factory = definition.getResolvedFactoryMethod();

@@ -23,8 +23,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The values that the {@code @ConfigurationProperties} beans hold for some properties before a
- * change. A rollback needs them, because binding again does not unset a property in Boot 3.5.
+ * Saves the values that {@code @ConfigurationProperties} beans have for the given properties before
+ * a change. A rollback needs them because rebinding does not unset a property in Boot 3.5.
  */
 final class ConfigUndo {
 
@@ -51,7 +51,7 @@ final class ConfigUndo {
     }
   }
 
-  /** Writes back each value that has changed. */
+  /** Restores every value that has changed. */
   void restore() {
     for (Runnable step : steps) {
       try {
@@ -62,8 +62,11 @@ final class ConfigUndo {
     }
   }
 
-  /** Saves the parts of an object that the names address with their elements from an index on. */
-  @SuppressWarnings("unchecked") // A map or collection gets back only its own content.
+  /**
+   * Saves the parts of {@code owner} that the property names refer to, starting from the name
+   * element at {@code index}.
+   */
+  @SuppressWarnings("unchecked") // A map or collection is only refilled with its own contents.
   private void save(Object owner, List<ConfigurationPropertyName> names, int index) {
     if (owner instanceof Map<?, ?> map) {
       saveEntries((Map<Object, Object>) map);
@@ -112,7 +115,7 @@ final class ConfigUndo {
             }
           });
     } catch (RuntimeException e) {
-      // A getter may throw while its property is unset, which must not stop the change.
+      // A getter may throw while its property is unset. That must not block the change.
       LOG.log(
           Level.DEBUG,
           "Cannot save " + property.name + " for rollback: it " + ConfigRefusal.fault(e));
@@ -120,9 +123,9 @@ final class ConfigUndo {
   }
 
   /**
-   * A property of a bean, which its field stands in for if it lacks a getter or a setter.
+   * A bean property. Falls back to field access if the getter or setter is missing.
    *
-   * @param name in lower case and without dashes, as Boot compares names
+   * @param name the property name in Boot's uniform format: lower case, without dashes
    */
   private record Property(Object owner, String name) {
 

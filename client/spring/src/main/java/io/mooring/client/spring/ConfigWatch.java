@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Starts a {@link ConfigReload} whenever a key changes in an imported directory. An event only says
- * that something has changed, so a burst of them causes few reloads.
+ * Triggers a {@link ConfigReload} whenever a key changes in an imported directory. Watch events
+ * only signal that a reload is due, so a burst of events is coalesced into a few reloads.
  */
 final class ConfigWatch implements SmartLifecycle {
 
@@ -30,7 +30,7 @@ final class ConfigWatch implements SmartLifecycle {
   private final ConfigReader.Imported imported;
   private final ConfigReload reload;
 
-  /** Boot finds the application's files through the class loader of the thread. */
+  /** Boot finds the application's files through the thread's context class loader. */
   private final @Nullable ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
 
   private volatile @Nullable Following following;
@@ -63,7 +63,8 @@ final class ConfigWatch implements SmartLifecycle {
   }
 
   /**
-   * The watches from a start to a stop, and the thread on which the application hears of changes.
+   * The state between one start and stop: the watches, and the thread that applies changes to the
+   * application.
    */
   private final class Following {
     private final ScheduledExecutorService thread = Threads.scheduler("mooring-config");
@@ -71,7 +72,7 @@ final class ConfigWatch implements SmartLifecycle {
     private final AtomicBoolean due = new AtomicBoolean();
     private volatile boolean failing;
 
-    /** The next attempt at a refused change. Only {@link #thread} uses it. */
+    /** The scheduled retry of a rejected change. Confined to {@link #thread}. */
     private @Nullable Future<?> nextAttempt;
 
     synchronized void watch(String directory) {
@@ -124,7 +125,7 @@ final class ConfigWatch implements SmartLifecycle {
       try {
         reload.update();
       } catch (ConfigRefusal reported) {
-        // Any other refusal lasts until a key changes.
+        // A non-retryable rejection stands until a key changes.
         if (reported.isRetryable()) {
           Runnable again = () -> run(Math.min(2 * retryS, MAX_RETRY_S));
           nextAttempt = thread.schedule(again, retryS, TimeUnit.SECONDS);

@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** Says why a call to Mooring has failed, and which of the starter's properties corrects that. */
+/** Explains why a call to Mooring failed, and which starter property to change. */
 final class Diagnosis {
 
   private static final String AWAY = "Mooring is unavailable";
@@ -13,9 +13,9 @@ final class Diagnosis {
   private Diagnosis() {}
 
   /**
-   * Returns the cause and its remedy, without a final full stop.
+   * Returns the cause and the remedy, without a trailing period.
    *
-   * @param access what the call needs permission for, such as "read /config/shop/"
+   * @param access the permission that the call needs, such as "read /config/shop/"
    */
   static String of(MooringException error, MooringProperties settings, String access) {
     return switch (error.reason()) {
@@ -26,7 +26,10 @@ final class Diagnosis {
     };
   }
 
-  /** Returns whether no member answers, so that the same settings may work later. */
+  /**
+   * Returns whether the error means that no member is responding, in which case the same settings
+   * may work later.
+   */
   static boolean isAway(MooringException error, MooringProperties settings) {
     return of(error, settings, "").startsWith(AWAY);
   }
@@ -54,7 +57,10 @@ final class Diagnosis {
         + ". Check mooring.username and mooring.password";
   }
 
-  /** The client has one reason for all of these. Only its message tells them apart. */
+  /**
+   * Diagnoses a connection failure from its message, because the client reports the same reason for
+   * all of these cases.
+   */
   private static String connection(MooringException error, MooringProperties settings) {
     String message = messageOf(error);
     String detail = " (" + message + "). ";
@@ -97,7 +103,7 @@ final class Diagnosis {
     return AWAY + detail + "Check mooring.endpoints, and that the members are running";
   }
 
-  /** An endpoint without a scheme uses TLS if a PEM file is set. */
+  /** An endpoint without a scheme uses TLS if a PEM file is configured. */
   private static boolean usesTls(MooringProperties settings) {
     boolean hasFiles = settings.tls().caFile() != null || settings.tls().certFile() != null;
     return settings.endpoints().stream()

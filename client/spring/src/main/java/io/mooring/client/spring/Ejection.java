@@ -15,13 +15,15 @@ import org.springframework.cloud.client.loadbalancer.Request;
 import org.springframework.cloud.client.loadbalancer.Response;
 
 /**
- * Leaves out an instance to which a load-balanced call could not connect. A killed instance stays
- * in the registry until its lease expires; this way neither later calls nor retries go to it.
+ * Temporarily ejects an instance when a load-balanced call fails to connect to it. A killed
+ * instance stays in the registry until its lease expires, and ejection keeps retries and later
+ * calls away from it.
  *
- * <p>The mark is on the instance's object, so the next change of the service's list clears it.
+ * <p>The ejection is recorded on the instance object, so the next change to the service's instance
+ * list clears it.
  */
 final class Ejection implements LoadBalancerLifecycle<Object, Object, ServiceInstance> {
-  /** A chain of causes may be circular. */
+  /** Bounds the search, because a cause chain may be circular. */
   private static final int MAX_CAUSES = 16;
 
   private final Duration time;
@@ -30,7 +32,7 @@ final class Ejection implements LoadBalancerLifecycle<Object, Object, ServiceIns
     this.time = time;
   }
 
-  /** Returns the instances that are not ejected, or all if none would be left. */
+  /** Removes the ejected instances from the list, unless that would leave it empty. */
   static List<ServiceInstance> filter(List<ServiceInstance> all) {
     if (all.stream().noneMatch(Ejection::isEjected)) {
       return all;

@@ -17,16 +17,21 @@ import org.springframework.cloud.client.serviceregistry.endpoint.ServiceRegistry
 import org.springframework.context.ApplicationContext;
 
 /**
- * Life beside Eureka's client, while a fleet moves from one registry to the other.
+ * Lets the starter coexist with the Eureka client while a fleet migrates from one registry to the
+ * other.
  *
- * <p>Spring's composite client takes the first list that is not empty, which would send all traffic
- * to the first instance that has moved. So our clients come first, and answer with the union. That
- * asks Eureka's client on each call, which is cheap because it answers from memory.
+ * <p>Spring's composite client uses the first non-empty list, which would send all traffic to the
+ * first instance that migrates. Our discovery clients therefore take precedence and return the
+ * union of both registries. This queries the Eureka client on every call, which is cheap because it
+ * responds from memory.
  */
 final class Eureka {
   static final int UNION_ORDER = DiscoveryClient.DEFAULT_ORDER - 1;
 
-  /** Eureka knows an instance by its host name, and Mooring by its address; this links the two. */
+  /**
+   * The metadata key that links an instance's two registrations. Eureka identifies an instance by
+   * host name, and Mooring by address.
+   */
   private static final String INSTANCE_ID = "eureka.instance-id";
 
   private static final String PACKAGE = "org.springframework.cloud.netflix.eureka.";
@@ -43,7 +48,7 @@ final class Eureka {
         OptionalBeans.find(context, PACKAGE + "reactive.EurekaReactiveDiscoveryClient");
   }
 
-  /** Records in the metadata which id this application has in Eureka, if it has one. */
+  /** Adds this application's Eureka instance ID, if it has one, to the metadata. */
   static void link(Registration own, ApplicationContext context) {
     Registration theirs = registration(context);
     if (theirs != null && theirs.getInstanceId() != null) {
@@ -51,7 +56,10 @@ final class Eureka {
     }
   }
 
-  /** Mooring's instances, then Eureka's others. If Eureka has any, Mooring cannot fail the call. */
+  /**
+   * Returns Mooring's instances, followed by those registered only in Eureka. If Eureka has any
+   * instances, a Mooring failure does not fail the call.
+   */
   static CompletableFuture<List<ServiceInstance>> union(
       CompletableFuture<List<ServiceInstance>> inMooring, List<ServiceInstance> inEureka) {
     if (inEureka.isEmpty()) {
@@ -93,11 +101,11 @@ final class Eureka {
 
   /**
    * Makes {@code /actuator/serviceregistry} set the status in both registries. Callers see the
-   * union, so an instance that is out of service in only one would still get their calls.
+   * union, so an instance that is out of service in only one would still receive traffic.
    */
   record SharedEndpoint(ApplicationContext context) implements BeanPostProcessor {
     @Override
-    @SuppressWarnings("unchecked") // It is given only Eureka's own registration.
+    @SuppressWarnings("unchecked") // It only ever receives Eureka's own registration.
     public Object postProcessAfterInitialization(Object bean, String name) {
       Registration theirs = bean instanceof ServiceRegistryEndpoint ? registration(context) : null;
       if (theirs == null
@@ -119,7 +127,10 @@ final class Eureka {
   private record BothRegistries(
       ServiceRegistry<Registration> eureka, MooringServiceRegistry mooring, Registration own)
       implements ServiceRegistry<Registration> {
-    /** Answers as Eureka alone would: Mooring's part is not awaited, but repeated until stored. */
+    /**
+     * Has the same outcome as with Eureka alone. The Mooring update is asynchronous, and is retried
+     * until it is stored.
+     */
     @Override
     public void setStatus(Registration theirs, String status) {
       try {
@@ -130,7 +141,7 @@ final class Eureka {
     }
 
     @Override
-    @SuppressWarnings("TypeParameterUnusedInFormals") // Spring's signature.
+    @SuppressWarnings("TypeParameterUnusedInFormals") // Required by Spring's signature.
     public <T> T getStatus(Registration theirs) {
       return eureka.getStatus(theirs);
     }

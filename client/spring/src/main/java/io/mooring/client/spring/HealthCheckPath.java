@@ -10,14 +10,15 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /**
- * Turns the path of {@code mooring.registration.health-check} into the path that Boot serves. It
- * reads Boot's properties, because the classes that know them moved between Boot 3 and 4.
+ * Resolves the path in {@code mooring.registration.health-check} to the path that Boot actually
+ * serves. It reads Boot's properties directly, because the corresponding classes moved between Boot
+ * 3 and 4.
  *
  * <pre>
- *   server              root                         then, for the actuator
- *   servlet             server.servlet.context-path  spring.mvc.servlet.path, and the base path
- *   WebFlux             spring.webflux.base-path     the base path
- *   a management port   management.server.base-path  the base path
+ *   server           root                         appended for Actuator
+ *   servlet          server.servlet.context-path  spring.mvc.servlet.path, then the base path
+ *   WebFlux          spring.webflux.base-path     the base path
+ *   management port  management.server.base-path  the base path
  * </pre>
  */
 final class HealthCheckPath {
@@ -37,7 +38,7 @@ final class HealthCheckPath {
             && ClassUtils.resolveClassName(SERVLET_CONTEXT, loader).isInstance(context);
   }
 
-  /** Returns the path on the port of the application. */
+  /** Resolves the path for the application's main port. */
   String onServerPort(String given) {
     return servlet
         ? resolve(
@@ -45,7 +46,7 @@ final class HealthCheckPath {
         : resolve(given, path("spring.webflux.base-path", ""), "");
   }
 
-  /** Returns the path for an actuator that has a port of its own. */
+  /** Resolves the path for a separate management port. */
   String onManagementPort(String given) {
     return resolve(given, path("management.server.base-path", ""), "");
   }
@@ -57,7 +58,7 @@ final class HealthCheckPath {
       return root + servletPath + basePath + mapHealth(given.substring(ACTUATOR.length()));
     }
     if (!root.isEmpty() && isBelow(given, root)) {
-      return given; // It is complete already.
+      return given; // The path already includes the root.
     }
     boolean ofActuator = !basePath.isEmpty() && isBelow(given, basePath);
     return root + (ofActuator ? servletPath : "") + given;
@@ -70,7 +71,10 @@ final class HealthCheckPath {
         : endpoint;
   }
 
-  /** Returns a property with a slash before it and none after it; the root is empty. */
+  /**
+   * Returns a path property with a leading slash and no trailing slash. The root path becomes the
+   * empty string.
+   */
   private String path(String property, String unset) {
     String value = binder.bind(property, String.class).orElse(unset).strip();
     return StringUtils.trimTrailingCharacter(value.startsWith("/") ? value : "/" + value, '/');
@@ -81,8 +85,9 @@ final class HealthCheckPath {
   }
 
   /**
-   * Turns on Boot's groups {@code readiness} and {@code liveness} if the check names one. Outside
-   * Kubernetes, Boot 3.5 would answer it with 404. The application's own setting overrides this.
+   * Enables Boot's {@code readiness} and {@code liveness} health groups if the health check refers
+   * to either. Otherwise, Boot 3.5 responds with 404 outside Kubernetes. The application's own
+   * setting takes precedence.
    */
   static final class ProbesDefault
       implements ApplicationContextInitializer<ConfigurableApplicationContext> {

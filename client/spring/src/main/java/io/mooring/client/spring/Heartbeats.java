@@ -9,8 +9,8 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Publishes a {@link HeartbeatEvent} with a new value after each burst of changes in the registry.
- * Spring Cloud Gateway rebuilds its routes on it.
+ * Publishes a {@link HeartbeatEvent} with a new value after each burst of registry changes. Spring
+ * Cloud Gateway rebuilds its routes on this event.
  */
 final class Heartbeats implements SmartLifecycle, AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Heartbeats.class.getName());
@@ -26,7 +26,10 @@ final class Heartbeats implements SmartLifecycle, AutoCloseable {
     this.publisher = publisher;
   }
 
-  /** Does not block. A change before the context has started is announced when it has. */
+  /**
+   * Schedules an event without blocking. Before the context has started, the event is deferred
+   * until it does.
+   */
   void changed() {
     if (!pending.getAndSet(true)) {
       schedule();
@@ -61,7 +64,8 @@ final class Heartbeats implements SmartLifecycle, AutoCloseable {
   private void publish() {
     if (running && pending.getAndSet(false)) {
       try {
-        // Not a number: listeners skip a value that equals the last, which may be Eureka's count.
+        // Listeners ignore a value equal to the previous one. A plain number could collide with
+        // Eureka's counter.
         publisher.publishEvent(new HeartbeatEvent(this, "mooring-" + ++count));
       } catch (RuntimeException e) {
         LOG.log(Level.WARNING, "A HeartbeatEvent listener failed", e);

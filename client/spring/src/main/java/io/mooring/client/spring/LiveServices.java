@@ -17,11 +17,14 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;
 
 /**
- * The services that the application has asked for, each kept current by a watch. Only the first
- * attempt to list a service waits for Mooring. Thread-safe.
+ * Caches the services that the application has looked up, and keeps each one current with a watch.
+ * Only the first attempt to list a service waits for Mooring. Thread-safe.
  */
 final class LiveServices implements AutoCloseable {
-  /** Beyond this many, names without instances are dropped: a gateway may take them from URLs. */
+  /**
+   * The cache size at which services without instances are evicted. A gateway may take arbitrary
+   * service names from request URLs.
+   */
   private static final int MANY = 1000;
 
   private final Registry registry;
@@ -35,12 +38,15 @@ final class LiveServices implements AutoCloseable {
     this.names = new ServiceNames(client, onChange);
   }
 
-  /** Never fails. A user who may not list the registry gets the services that it follows. */
+  /**
+   * Returns the service names. Never fails: a user without permission to list the registry gets the
+   * services that the application is already watching.
+   */
   CompletableFuture<List<String>> names() {
     return knownNames().thenApply(List::copyOf);
   }
 
-  /** The instances of the service with this name, or else of one whose name differs in case. */
+  /** Returns the instances of the named service, falling back to a case-insensitive match. */
   CompletableFuture<List<ServiceInstance>> instances(String name) {
     CompletableFuture<List<ServiceInstance>> exact = service(name).instances();
     return exact
@@ -101,7 +107,7 @@ final class LiveServices implements AutoCloseable {
     private final Discovery discovery;
     private final CompletableFuture<Void> firstAttempt = new CompletableFuture<>();
 
-    /** Null before the first list. */
+    /** Null until the first instance list arrives. */
     private volatile @Nullable List<ServiceInstance> instances;
 
     Service(String name) {
@@ -117,7 +123,7 @@ final class LiveServices implements AutoCloseable {
                   });
     }
 
-    /** After a failed first attempt this fails at once, until the watch has brought a list. */
+    /** If the first attempt failed, this fails immediately until the watch delivers a list. */
     CompletableFuture<List<ServiceInstance>> instances() {
       return instances != null
           ? completedFuture(known())

@@ -11,11 +11,12 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager;
 
 /**
- * Keeps Mooring's lists out of the load balancer's cache, which would hide changes for 35 s. The
- * balancer then takes the pushed list from memory for each request.
+ * Keeps Mooring's instance lists out of the load balancer's cache, which would hide changes for 35
+ * seconds. The load balancer instead reads the latest list from memory on each request.
  *
- * <p>A supplier of our own would do the same, but would replace Spring's configurations for zones,
- * weights and sticky sessions. Turning the cache off would expose other discovery clients.
+ * <p>A custom supplier would have the same effect, but would replace Spring's configurations for
+ * zones, weights and sticky sessions. Disabling the cache would leave other discovery clients
+ * uncached.
  */
 final class LoadBalancerCacheBypass implements BeanPostProcessor {
   @Override

@@ -27,9 +27,9 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
 
 /**
- * Provides a {@link MooringClient} unless the application has one, registers the application, and
- * backs Spring Cloud's discovery clients and load balancer with Mooring's registry. {@code
- * mooring.enabled=false} turns all of that off.
+ * Provides a {@link MooringClient} unless the application defines one, registers the application,
+ * and backs Spring Cloud's discovery clients and load balancer with Mooring's registry. Set {@code
+ * mooring.enabled=false} to disable all of this.
  */
 @AutoConfiguration(
     beforeName = {
@@ -67,7 +67,10 @@ public final class MooringAutoConfiguration {
       return new BlockingDiscovery(services, Eureka.discoveryClient(context));
     }
 
-    /** Or each health request would list all services, and make the application follow them. */
+    /**
+     * Without this default, every health request would list all services and make the application
+     * watch them.
+     */
     @Bean
     static BeanFactoryPostProcessor mooringHealthDefaults(ConfigurableEnvironment environment) {
       Map<String, Object> defaults =
@@ -95,7 +98,7 @@ public final class MooringAutoConfiguration {
       name = "org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager")
   @LoadBalancerClients(defaultConfiguration = WeightedBalancing.class)
   static class LoadBalancerConfiguration {
-    /** This bean only logs that a cache should be faster, which Mooring's lists bypass. */
+    /** This bean only logs advice to use a faster cache, but Mooring's lists bypass the cache. */
     private static final String CAFFEINE_WARNING = "caffeineWarnLogger";
 
     @Bean
@@ -119,8 +122,8 @@ public final class MooringAutoConfiguration {
   }
 
   /**
-   * Spring Cloud and applications inject one bean of each of these types. As fallbacks, ours leave
-   * that place to another registry's starter.
+   * Spring Cloud and applications inject a single bean of each of these types. Ours are fallbacks,
+   * so another registry's starter takes precedence.
    */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnDiscoveryEnabled
@@ -150,7 +153,10 @@ public final class MooringAutoConfiguration {
       };
     }
 
-    /** Created after Boot's listener, so that the probe knows a new state when it is asked. */
+    /**
+     * Creates Boot's availability listener first, so that the probe already reflects a new state
+     * when we query it.
+     */
     @Bean
     Readiness mooringReadiness(
         ObjectProvider<ApplicationAvailability> availability,

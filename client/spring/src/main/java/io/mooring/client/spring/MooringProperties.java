@@ -51,7 +51,7 @@ record MooringProperties(
    * @param keyFile Private key of the client certificate.
    */
   record TlsFiles(@Nullable String caFile, @Nullable String certFile, @Nullable String keyFile) {
-    /** An empty value, as of {@code ${CA_FILE:}}, means no file. */
+    /** Treats an empty value, such as the result of {@code ${CA_FILE:}}, as unset. */
     TlsFiles {
       caFile = StringUtils.hasText(caFile) ? caFile : null;
       certFile = StringUtils.hasText(certFile) ? certFile : null;
@@ -99,7 +99,10 @@ record MooringProperties(
       @Nullable String healthCheck,
       @DefaultValue("10s") Duration healthCheckInterval) {
 
-    /** Here, so that a change with such a weight is refused before any bean sees it. */
+    /**
+     * Validates the weight during binding, so that an invalid change is rejected before any bean
+     * sees it.
+     */
     Instance {
       String effective = weight != null ? weight.toString() : metadata.get("weight");
       if (enabled && effective != null && ControlValue.parseWeight(effective) == 0) {
@@ -115,7 +118,6 @@ record MooringProperties(
    */
   record Config(@Nullable String name, @DefaultValue("true") boolean watch) {}
 
-  /** Returns a client with these settings. */
   MooringClient newClient() {
     ClientBuilder builder =
         MooringClient.builder()
@@ -144,7 +146,7 @@ record MooringProperties(
     return builder.build();
   }
 
-  /** Leaves out the password. */
+  /** Omits the password. */
   @Override
   public String toString() {
     return "MooringProperties" + endpoints;

@@ -24,17 +24,21 @@ import org.springframework.cloud.client.serviceregistry.Registration;
 import org.springframework.cloud.client.serviceregistry.ServiceRegistry;
 
 /**
- * Spring Cloud's {@link ServiceRegistry} on Mooring. It takes any {@link Registration}.
+ * Implements Spring Cloud's {@link ServiceRegistry} on Mooring. Accepts any {@link Registration}.
  *
- * <p>The status of an instance is the one given to {@link #setStatus}, unless that is {@code UP}.
- * Otherwise it is the readiness for this application's own instance, and {@code UP} for any other.
- * Thread-safe; nothing waits for Mooring while it holds the monitor.
+ * <p>A status other than {@code UP} passed to {@link #setStatus} takes precedence. Otherwise, this
+ * application's own instance follows its readiness, and any other instance is {@code UP}.
+ *
+ * <p>Thread-safe. No method waits for Mooring while holding the monitor.
  */
 final class MooringServiceRegistry implements ServiceRegistry<Registration>, AutoCloseable {
   private static final System.Logger LOG = System.getLogger(MooringServiceRegistry.class.getName());
   private static final int RETRY_S = 2;
 
-  /** The statuses of Mooring, and the words for them in Eureka's and Consul's starters. */
+  /**
+   * Maps Mooring's status names, and their equivalents in the Eureka and Consul starters, to
+   * statuses.
+   */
   private static final Map<String, Status> STATUSES =
       Map.of(
           "UP", Status.UP,
@@ -55,13 +59,16 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     this.properties = properties;
   }
 
-  /** Registering an instance again stores its new address and metadata. */
+  /** Registering an instance again updates its address and metadata. */
   @Override
   public void register(Registration registration) {
     register(registration, () -> {});
   }
 
-  /** Runs {@code whenStored} in this call, or without fail-fast later on another thread. */
+  /**
+   * Registers an instance and then runs {@code whenStored}: before returning if fail-fast is
+   * enabled, and otherwise later on another thread.
+   */
   void register(Registration registration, Runnable whenStored) {
     ServiceInstance instance = describe(registration);
     Entry entry;
@@ -92,7 +99,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     whenStored.run();
   }
 
-  /** Stores the application's instance again without waiting, if it is registered. */
+  /** Asynchronously updates the application's own instance, if it is registered. */
   synchronized void offerUpdate(OwnRegistration own) {
     Entry entry =
         entries.values().stream().filter(it -> it.followsReadiness).findFirst().orElse(null);
@@ -115,7 +122,9 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     await(remove(key(registration)));
   }
 
-  /** Returns when the status is stored. If that fails, the client goes on trying. */
+  /**
+   * Blocks until the status is stored. If that fails, the client keeps retrying in the background.
+   */
   @Override
   public void setStatus(Registration registration, String status) {
     Status wanted = STATUSES.get(status.toUpperCase(Locale.ROOT));
@@ -134,7 +143,10 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     await(stored);
   }
 
-  /** Sets a status without waiting, if the instance is registered and Mooring has that status. */
+  /**
+   * Sets the status asynchronously. Does nothing if the instance is not registered or Mooring has
+   * no such status.
+   */
   synchronized void offerStatus(Registration registration, String status) {
     Entry entry = entries.get(key(registration));
     Status wanted = STATUSES.get(status.toUpperCase(Locale.ROOT));
@@ -143,9 +155,15 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     }
   }
 
-  /** The status as it was last stored, with an operator's drain; or else {@code UNKNOWN}. */
+  /**
+   * Returns the last stored status, taking an operator's drain into account, or {@code UNKNOWN} if
+   * none has been stored.
+   */
   @Override
-  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // Spring's signature.
+  @SuppressWarnings({
+    "unchecked",
+    "TypeParameterUnusedInFormals"
+  }) // Required by Spring's signature.
   public synchronized <T> T getStatus(Registration registration) {
     Entry entry = entries.get(key(registration));
     if (entry == null || entry.stored == null) {
@@ -201,7 +219,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
                 retries);
   }
 
-  /** Says why the registration of a service has failed, and what corrects that. */
+  /** Explains why a service could not be registered, and how to fix it. */
   private String explain(Throwable failure, String service) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     if (!(cause instanceof MooringException error)) {
@@ -217,7 +235,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     return Diagnosis.of(error, properties, access);
   }
 
-  /** Registers or updates the instance, after the attempt that is under way. */
+  /** Registers or updates the instance once any attempt in progress has finished. */
   private synchronized CompletableFuture<Void> store(Entry entry) {
     entry.attempt = entry.attempt.exceptionally(failure -> null).thenCompose(done -> write(entry));
     return entry.attempt.copy();
@@ -235,7 +253,10 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     return entry.registering.thenAccept(stored -> adopt(entry, stored, instance.status()));
   }
 
-  /** The test kit's reset closes the registration of a stub, which the next test may repeat. */
+  /**
+   * Registers again if the registration was closed. The test kit's reset closes a stub's
+   * registration, and the next test may register the same stub.
+   */
   private synchronized CompletableFuture<Void> reopenIfClosed(Entry entry, Throwable failure) {
     if (failure instanceof MooringException error && error.reason() == Reason.CLOSED) {
       entry.stored = null;
@@ -260,7 +281,10 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     }
   }
 
-  /** Waits for two failovers at most: a shutdown should not be long because Mooring is away. */
+  /**
+   * Deregisters an instance. The result completes within two failover timeouts, so that a Mooring
+   * outage does not hold up shutdown.
+   */
   private synchronized CompletableFuture<Void> remove(String key) {
     Entry entry = entries.remove(key);
     if (entry != null && entry.stored != null) {
@@ -282,7 +306,10 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     return storeStatus(entry);
   }
 
-  /** The client repeats the change until it is stored. A first registration carries it along. */
+  /**
+   * Stores the status; the client retries until it succeeds. If the instance is not registered yet,
+   * the initial registration includes the status.
+   */
   private CompletableFuture<Void> storeStatus(Entry entry) {
     return entry.stored == null ? completedFuture(null) : entry.stored.setStatus(status(entry));
   }
@@ -320,7 +347,10 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     return OwnRegistration.bracketed(registration.getHost()) + ":" + registration.getPort();
   }
 
-  /** One instance, from {@code register} to {@code deregister}. Guarded by the registry. */
+  /**
+   * The state of one instance from {@code register} to {@code deregister}. Guarded by the
+   * registry's monitor.
+   */
   private static final class Entry {
     final String key;
     final String service;

@@ -21,11 +21,11 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * This application as Spring Cloud's {@link Registration}. It learns about the web server from
- * properties, because the server's classes moved between Boot 3 and 4.
+ * This application's Spring Cloud {@link Registration}. It reads the web server's settings from
+ * properties, because the server classes moved between Boot 3 and 4.
  */
 final class OwnRegistration implements Registration {
-  /** The properties of the start, which say who and where the instance is. */
+  /** The properties at startup, which fix the instance's identity and address. */
   private final MooringProperties.Instance given;
 
   private final Environment environment;
@@ -34,7 +34,7 @@ final class OwnRegistration implements Registration {
   private final Map<String, String> metadata;
   private volatile Details details;
 
-  /** What follows a change of the properties. */
+  /** The parts of the registration that are updated when the properties change. */
   private record Details(
       Map<String, String> metadata,
       List<String> endpoints,
@@ -52,8 +52,8 @@ final class OwnRegistration implements Registration {
   }
 
   /**
-   * Takes the properties that the environment has now, and returns whether they differ. Metadata
-   * that code has set stays, unless its own property has changed.
+   * Rereads the properties from the environment, and returns whether they changed. Metadata that
+   * was set programmatically is kept, unless the property for that key changed.
    */
   synchronized boolean rebind() {
     Details old = details;
@@ -87,7 +87,7 @@ final class OwnRegistration implements Registration {
         properties.healthCheckInterval());
   }
 
-  /** Call it when the web server has started. */
+  /** Builds the instance to register. Must be called after the web server has started. */
   ServiceInstance describe() {
     if (name() == null) {
       throw new IllegalStateException(
@@ -96,7 +96,7 @@ final class OwnRegistration implements Registration {
     }
     ServiceInstance.Builder builder =
         ServiceInstance.builder(getServiceId(), url()).id(getInstanceId());
-    // The key that Eureka's client sets for an actuator on a port of its own.
+    // The Eureka client sets the same key when Actuator has a separate port.
     int managementPort = environment.getProperty("local.management.port", Integer.class, -1);
     if (managementPort > 0 && managementPort != serverPort()) {
       builder.metadata("management.port", Integer.toString(managementPort));
@@ -112,7 +112,10 @@ final class OwnRegistration implements Registration {
     return builder.metadata(metadata).build();
   }
 
-  /** The registered scheme and port may be those of gRPC, or have TLS that the actuator lacks. */
+  /**
+   * Builds the health check URL. The registered URL cannot always be used: it may be a gRPC
+   * endpoint, or use TLS when Actuator does not.
+   */
   private String healthCheckUrl(String path, int managementPort) {
     String serverScheme = schemeOf("server.ssl", "http");
     if (managementPort > 0 && managementPort != serverPort()) {
@@ -123,7 +126,10 @@ final class OwnRegistration implements Registration {
     return server + checkPath.onServerPort(path);
   }
 
-  /** Whether a port is set, or a web server listens; with {@code server.port=-1} none does. */
+  /**
+   * Returns whether a port is configured or a web server is listening. None listens if {@code
+   * server.port=-1}.
+   */
   boolean hasPort() {
     return given.port() != null || serverPort() > 0;
   }
@@ -143,7 +149,7 @@ final class OwnRegistration implements Registration {
     return host.get();
   }
 
-  /** Before the web server has started, this is the port that it is told to use. */
+  /** Returns the configured port until the web server has started. */
   @Override
   public int getPort() {
     if (given.port() != null) {
@@ -162,7 +168,7 @@ final class OwnRegistration implements Registration {
     return URI.create(url());
   }
 
-  /** Mutable. Changes are stored by the next {@code ServiceRegistry.register}. */
+  /** Returns a mutable map. The next {@code ServiceRegistry.register} call stores any changes. */
   @Override
   public Map<String, String> getMetadata() {
     return metadata;
@@ -173,9 +179,7 @@ final class OwnRegistration implements Registration {
     return given.scheme() != null ? given.scheme() : schemeOf("server.ssl", "http");
   }
 
-  /**
-   * Boot serves TLS as soon as any property below a prefix is set, unless `enabled` says otherwise.
-   */
+  /** Boot enables TLS if any property under the prefix is set, unless {@code enabled} is false. */
   private String schemeOf(String prefix, String unset) {
     Binder binder = Binder.get(environment);
     if (!binder.bind(prefix, Bindable.mapOf(String.class, Object.class)).isBound()) {
@@ -218,7 +222,7 @@ final class OwnRegistration implements Registration {
     return address.getHostAddress();
   }
 
-  /** An IPv6 address needs brackets in a URL. */
+  /** Encloses an IPv6 address in brackets for use in a URL. */
   static String bracketed(String host) {
     return host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;
   }

@@ -14,13 +14,13 @@ import org.springframework.core.io.Resource;
 import org.springframework.util.ResourceUtils;
 
 /**
- * Finds the files of {@code mooring.tls}. One inside a jar also gets a {@link Path}: so no private
- * key is copied to the disk, and the client still reloads the files that are outside the jar.
+ * Locates the {@code mooring.tls} files. A file inside a jar is also returned as a {@link Path}, so
+ * private keys are never copied to disk and the client can still reload the files outside the jar.
  */
 final class PemFiles {
   private PemFiles() {}
 
-  /** Takes a path, or a location that begins with {@code file:} or {@code classpath:}. */
+  /** Resolves a path, or a {@code file:} or {@code classpath:} location. */
   static Path find(String location) {
     TlsSource.requireFileName(location);
     if (!location.startsWith(ResourceUtils.CLASSPATH_URL_PREFIX)) {
@@ -36,7 +36,7 @@ final class PemFiles {
     }
   }
 
-  /** The jar stays open, since the client reads the file for each new connection. */
+  /** Leaves the jar open, because the client rereads the file for each new connection. */
   private static Path insideJar(URI entry) throws IOException {
     try {
       return FileSystems.newFileSystem(entry, Map.of()).provider().getPath(entry);

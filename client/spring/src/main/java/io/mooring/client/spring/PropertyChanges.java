@@ -20,21 +20,23 @@ import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.PropertySource;
 
 /**
- * How two lists of property sources differ.
+ * The differences between two lists of property sources.
  *
  * @param names the properties that differ in any source
- * @param visible those of them that a bean can notice, since no other source overrides them
+ * @param visible the subset of {@code names} that beans can observe, because no other source
+ *     overrides them
  */
 record PropertyChanges(Set<String> names, Set<String> visible) {
 
   private static final Pattern INDEX = Pattern.compile("[.\\[]\\d+([.\\[\\]]|$)");
 
   /**
-   * A property in one source. That an equal value moves matters, since a list is bound from one.
+   * A property in a particular source. Moving an unchanged value between sources counts as a
+   * change, because Boot binds a list from a single source.
    */
   private record Place(String source, String property) {}
 
-  /** Compares the sources that two runs of the post-processors have added. */
+  /** Compares the sources added by two post-processor runs. */
   static PropertyChanges between(
       List<PropertySource<?>> before,
       Processed earlier,
@@ -67,7 +69,10 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
     }
   }
 
-  /** Jasypt throws for a value with another's password, which is no fault until it is used. */
+  /**
+   * Jasypt throws for a value encrypted with a different password, which is not an error until the
+   * value is used.
+   */
   private static String textOf(PropertySource<?> source, String name) {
     try {
       return String.valueOf(source.getProperty(name));
@@ -90,7 +95,10 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
     return names;
   }
 
-  /** Says no for any part of a list, whose value depends on which source has which elements. */
+  /**
+   * Returns whether the effective value is unchanged. Always false for any part of a list, because
+   * a list's value depends on which source holds which elements.
+   */
   private static boolean isSame(String name, View before, View after) {
     ConfigurationPropertyName relaxed = ConfigurationPropertyName.adapt(name, '.');
     try {
@@ -99,11 +107,11 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
           && Objects.equals(before.valueOf(name), after.valueOf(name))
           && Objects.equals(before.valueOf(relaxed), after.valueOf(relaxed));
     } catch (RuntimeException e) {
-      return false; // Jasypt cannot decrypt it.
+      return false; // Jasypt cannot decrypt the value.
     }
   }
 
-  /** What readers get from a list of sources: by the exact name, or by any of its spellings. */
+  /** Looks up effective values in a list of sources, by exact or relaxed name. */
   private record View(List<PropertySource<?>> exact, List<ConfigurationPropertySource> relaxed) {
 
     View(List<PropertySource<?>> sources) {

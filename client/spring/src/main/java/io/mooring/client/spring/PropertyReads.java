@@ -17,12 +17,12 @@ import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.PropertySource;
 
 /**
- * Records which properties a bean asks for while it is created or bound.
+ * Records which properties each bean looks up while it is being created or bound.
  *
- * <p>An empty property source precedes all others, so every lookup passes it: those of
- * {@code @Value}, of Boot's binder and of the bean's own code, also for a placeholder inside a
- * value and for a property that is not set. The binder asks for the name of a list or map before it
- * enumerates the entries, so a name stands for all names below it, too.
+ * <p>An empty property source is placed first, so it sees every lookup by {@code @Value}, Boot's
+ * binder and the bean's own code, including lookups for nested placeholders and unset properties.
+ * The binder looks up the name of a list or map before enumerating its entries, so a recorded name
+ * also covers all the names under it.
  */
 final class PropertyReads {
 
@@ -30,18 +30,24 @@ final class PropertyReads {
 
   private static final String SOURCE = "mooring-property-reads";
 
-  /** A bean that has asked for more names counts as reading all. */
+  /** A bean that looks up this many names is assumed to read every property. */
   private static final int MAX_NAMES = 10_000;
 
-  /** A bean that this thread is creating or binding, and the one for which it does so. */
+  /**
+   * A bean that the current thread is creating or binding. {@code outer} is the bean that triggered
+   * this, if any.
+   */
   private record Reader(String bean, Set<String> names, @Nullable Reader outer) {}
 
   private final ConfigurableApplicationContext context;
 
-  @SuppressWarnings("ThreadLocalUsage") // Each application of a JVM has its own.
+  @SuppressWarnings("ThreadLocalUsage") // Each application in the JVM needs its own.
   private final ThreadLocal<@Nullable Reader> current = new ThreadLocal<>();
 
-  /** Only grows, so that it also holds for an older instance that a request is still using. */
+  /**
+   * The recorded names only accumulate, so they also cover an older bean instance that a request is
+   * still using.
+   */
   private final Map<String, Set<String>> namesByBean = new ConcurrentHashMap<>();
 
   private final Map<String, Class<?>> classByBean = new ConcurrentHashMap<>();
@@ -50,15 +56,15 @@ final class PropertyReads {
     this.context = context;
   }
 
-  /** Begins to record in a context that has no beans yet. */
+  /** Starts recording. The context must not have created any beans yet. */
   static void install(ConfigurableApplicationContext context) {
     PropertyReads reads = new PropertyReads(context);
     context.getEnvironment().getPropertySources().addFirst(reads.new Recorder());
-    context.getBeanFactory().addBeanPostProcessor(reads.new Binding()); // before Boot's binder
+    context.getBeanFactory().addBeanPostProcessor(reads.new Binding()); // runs before Boot's binder
     context.getBeanFactory().registerSingleton(BEAN, reads);
   }
 
-  /** Moves the recording source before those that a change has added. */
+  /** Moves the recording source back to the front, ahead of any sources that a change added. */
   static void keepFirst(MutablePropertySources sources) {
     PropertySource<?> recorder = sources.get(SOURCE);
     if (recorder != null) {
@@ -66,7 +72,7 @@ final class PropertyReads {
     }
   }
 
-  /** Runs a task, and attributes what it reads on this thread to a bean. */
+  /** Runs a task and attributes its property lookups on this thread to {@code bean}. */
   <T> T record(String bean, Supplier<T> task) {
     Reader outer = current.get();
     current.set(new Reader(bean, namesOf(bean), outer));
@@ -77,19 +83,22 @@ final class PropertyReads {
     }
   }
 
-  /** Records the creation of a bean, and the class of the result. */
+  /** Creates a bean, recording its property lookups and its class. */
   Object recordCreation(String name, Supplier<Object> factory) {
     Object bean = record(name, factory);
     classByBean.put(name, AopProxyUtils.ultimateTargetClass(bean));
     return bean;
   }
 
-  /** Returns the class of a bean's last recorded creation, which its definition may not tell. */
+  /**
+   * Returns the class of the bean's most recently recorded instance, which the bean definition may
+   * not reveal, or null if none was recorded.
+   */
   @Nullable Class<?> classOf(String bean) {
     return classByBean.get(bean);
   }
 
-  /** Whether lookups reach the recording source. The application may have removed it. */
+  /** Returns whether lookups reach the recording source, which the application may have removed. */
   boolean isRecording() {
     String probe = "mooring.config.probe";
     namesByBean.remove(SOURCE);
@@ -98,12 +107,14 @@ final class PropertyReads {
     return namesOf(SOURCE).contains(probe);
   }
 
-  /** Whether the reads of a bean are known. They are not for one of a parent context. */
+  /**
+   * Returns whether the bean's lookups were recorded. They are not for beans in a parent context.
+   */
   boolean knows(String bean) {
     return namesByBean.containsKey(bean);
   }
 
-  /** Whether a bean has asked for one of these properties, in any spelling. */
+  /** Returns whether a bean has looked up any of these properties, under any relaxed name. */
   boolean hasReadAny(String bean, Collection<ConfigurationPropertyName> properties) {
     Set<String> names = namesByBean.getOrDefault(bean, Set.of());
     return names.size() >= MAX_NAMES
@@ -134,7 +145,10 @@ final class PropertyReads {
     }
   }
 
-  /** Brackets the binding of a properties bean. Spring would reorder it if it were a bean. */
+  /**
+   * Records lookups while a {@code @ConfigurationProperties} bean is bound. This post-processor is
+   * not a bean, because Spring would reorder it.
+   */
   private final class Binding implements BeanPostProcessor {
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
@@ -144,7 +158,7 @@ final class PropertyReads {
       }
       Set<String> names = namesOf(name);
       if (bean instanceof Map || bean instanceof Collection) {
-        names.add(properties.getAnnotation().prefix()); // The binder may not ask for this one.
+        names.add(properties.getAnnotation().prefix()); // The binder might not look this up.
       }
       if (find(name) == null) {
         current.set(new Reader(name, names, current.get()));
@@ -162,7 +176,10 @@ final class PropertyReads {
     }
   }
 
-  /** Enumerable, or the binder would have to assume that it has properties below every name. */
+  /**
+   * The recording source. It is enumerable because the binder would otherwise have to assume that
+   * it contains properties under every name.
+   */
   private final class Recorder extends EnumerablePropertySource<Object> {
     Recorder() {
       super(SOURCE);

@@ -6,7 +6,7 @@ import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Each subscription gets the list of that moment, and completes. */
+/** The reactive discovery client. Each subscription emits the current list and then completes. */
 final class ReactiveDiscovery implements ReactiveDiscoveryClient {
   private final LiveServices services;
   private final @Nullable ReactiveDiscoveryClient eureka;
@@ -35,7 +35,7 @@ final class ReactiveDiscovery implements ReactiveDiscoveryClient {
     return Mono.fromFuture(services::names).flatMapIterable(list -> list);
   }
 
-  /** The application works without Mooring, so its health does not depend on it. */
+  /** Always succeeds, because the application keeps working while Mooring is unavailable. */
   @Override
   public Mono<Void> reactiveProbe() {
     return Mono.empty();

@@ -16,8 +16,9 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Reports the status of this application: {@code UP} while it accepts traffic and its readiness
- * probe passes, otherwise {@code DOWN}. Boot announces the first by events; the probe is polled.
+ * Reports this application's status: {@code UP} while it accepts traffic and its readiness probe
+ * passes, and {@code DOWN} otherwise. Boot publishes events for the former, while the probe is
+ * polled.
  */
 final class Readiness
     implements ApplicationListener<AvailabilityChangeEvent<ReadinessState>>,
@@ -37,7 +38,7 @@ final class Readiness
   private Status status = Status.STARTING;
   private @Nullable Future<?> polling;
 
-  /** Counts the changes of state, so that the result of a check from before one is dropped. */
+  /** Incremented on each state change, so that the result of an earlier check is discarded. */
   private long epoch;
 
   Readiness(ApplicationContext context, MooringProperties properties, Consumer<Status> listener) {
@@ -49,7 +50,7 @@ final class Readiness
 
   @Override
   public synchronized void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
-    // The events of child contexts, such as that of the management server, arrive here too.
+    // Events from child contexts, such as the management server's, also arrive here.
     if (event.getSource() instanceof ApplicationContext source && !source.equals(context)) {
       return;
     }
@@ -118,7 +119,7 @@ final class Readiness
     try {
       result = polled.passes() ? Status.UP : Status.DOWN;
       reason = result == Status.UP ? "the readiness probe passed" : "the readiness probe failed";
-    } catch (RuntimeException | Error e) { // An escaping one would end the polling.
+    } catch (RuntimeException | Error e) { // An uncaught exception would stop the polling.
       reason = "the readiness probe threw " + e.getClass().getName();
     }
     answered.complete(null);

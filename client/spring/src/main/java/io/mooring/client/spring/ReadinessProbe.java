@@ -9,8 +9,9 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * What {@code /actuator/health/readiness} would answer. It uses reflection, because the actuator is
- * optional and its classes moved between Boot 3 and 4, while their methods stayed.
+ * Evaluates {@code /actuator/health/readiness} in-process. It uses reflection because Actuator is
+ * optional, and because its classes moved between Boot 3 and 4, although their methods did not
+ * change.
  *
  * @param endpoint the {@code HealthEndpoint}
  * @param group the {@code HealthEndpointGroup}
@@ -22,7 +23,7 @@ record ReadinessProbe(Object endpoint, Object group) {
           "org.springframework.boot.actuate.health.",
           "org.springframework.boot.health.actuate.endpoint.");
 
-  /** Returns null if the application has no such probe. */
+  /** Returns the application's readiness probe, or null if it has none. */
   static @Nullable ReadinessProbe find(ApplicationContext context) {
     for (String prefix : PACKAGES) {
       Object endpoint = OptionalBeans.find(context, prefix + "HealthEndpoint");
@@ -35,11 +36,14 @@ record ReadinessProbe(Object endpoint, Object group) {
     return null;
   }
 
-  /** Runs the group's indicators. Their status counts by its HTTP code, as for an orchestrator. */
+  /**
+   * Runs the group's health indicators and, like an orchestrator, judges the result by its HTTP
+   * status code.
+   */
   boolean passes() {
     Object health = call(endpoint, "healthForPath", (Object) new String[] {GROUP});
     if (health == null) {
-      return true; // The group has no indicator.
+      return true; // The group has no indicators.
     }
     Object status = Objects.requireNonNull(call(health, "getStatus"));
     Object codes = Objects.requireNonNull(call(group, "getHttpCodeStatusMapper"));

@@ -9,11 +9,14 @@ import org.springframework.cloud.context.scope.StandardScopeCache;
 import org.springframework.cloud.context.scope.refresh.RefreshScope;
 import org.springframework.context.ApplicationContext;
 
-/** Spring Cloud's refresh scope, which also records what its beans read and can refresh a few. */
+/**
+ * Extends Spring Cloud's refresh scope to record which properties its beans read, and to refresh
+ * only selected beans.
+ */
 final class SelectiveRefreshScope extends RefreshScope {
 
-  /** The beans to which the next {@code refreshAll} of this thread is limited. */
-  @SuppressWarnings("ThreadLocalUsage") // Each application of a JVM has its own.
+  /** Restricts this thread's next {@code refreshAll} call to these beans. */
+  @SuppressWarnings("ThreadLocalUsage") // Each application in the JVM needs its own.
   private final ThreadLocal<@Nullable Set<String>> selection = new ThreadLocal<>();
 
   private @Nullable PropertyReads reads;
@@ -22,7 +25,10 @@ final class SelectiveRefreshScope extends RefreshScope {
     setScopeCache(new Cache());
   }
 
-  /** By name: a scope is created so early that a search by type would initialize other beans. */
+  /**
+   * Looks up the bean by name, because scopes are created so early that a lookup by type would
+   * initialize other beans.
+   */
   @Override
   public void setApplicationContext(ApplicationContext context) {
     super.setApplicationContext(context);
@@ -36,9 +42,8 @@ final class SelectiveRefreshScope extends RefreshScope {
   }
 
   /**
-   * Does to some beans what {@link #refreshAll} does to all. With {@link #refresh(String)} for
-   * each, a new bean could copy from one that is still old, and listeners would get an event for
-   * each.
+   * Like {@link #refreshAll}, but only for the named beans. Calling {@link #refresh(String)} on
+   * each would let a new bean copy values from a stale one, and would publish one event per bean.
    */
   void refreshOnly(Set<String> names) {
     selection.set(names);
@@ -53,7 +58,7 @@ final class SelectiveRefreshScope extends RefreshScope {
     @Override
     public Collection<Object> clear() {
       Set<String> names = selection.get();
-      selection.remove(); // A listener of the event may ask for all.
+      selection.remove(); // An event listener may request a full refresh.
       return names == null
           ? super.clear()
           : names.stream().map(this::remove).filter(Objects::nonNull).toList();

@@ -12,11 +12,12 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.core.ResolvableType;
 
 /**
- * Registers this application while its context runs, with the events and callbacks of Spring
- * Cloud's {@code AbstractAutoServiceRegistration}, whose constructors differ between Boot 3 and 4.
+ * Keeps this application registered while its context is running. It provides the same events and
+ * callbacks as Spring Cloud's {@code AbstractAutoServiceRegistration}, which cannot be extended
+ * because its constructors differ between Boot 3 and 4.
  *
- * <p>The default phase is the last to start and the first to stop: the web server listens before
- * the application appears, and finishes its requests after it has left.
+ * <p>The default lifecycle phase starts last and stops first. The web server is therefore listening
+ * before the application registers, and finishes its requests after the application deregisters.
  */
 final class SelfRegistration implements SmartLifecycle, AutoServiceRegistration {
   private static final System.Logger LOG = System.getLogger(SelfRegistration.class.getName());
@@ -70,7 +71,7 @@ final class SelfRegistration implements SmartLifecycle, AutoServiceRegistration 
     return running;
   }
 
-  /** Leaves out the beans that are written for another registry's class of registration. */
+  /** Skips lifecycle beans that are declared for another registry's registration class. */
   private void callLifecycles(BiConsumer<RegistrationLifecycle<Registration>, Registration> step) {
     context
         .<RegistrationLifecycle<Registration>>getBeanProvider(

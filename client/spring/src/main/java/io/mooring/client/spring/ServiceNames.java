@@ -22,11 +22,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names of all services that have an instance of any status. The watches for them receive every
- * change in the registry, so they start only at the first question. Thread-safe.
+ * Tracks the names of all services that have an instance in any status. This requires watching
+ * every change in the registry, so the watches start on first use. Thread-safe.
  *
- * <p>An instance moves between two directories when its status changes, and their watches report
- * that one after the other. So a name that is in neither stays until one read of both lacks it.
+ * <p>When an instance's status changes, its key moves between the serving and standby directories,
+ * and the two watches report the move separately. A name that is missing from both watches is
+ * therefore kept until a single read of both directories confirms that it is gone.
  */
 final class ServiceNames implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(ServiceNames.class.getName());
@@ -38,7 +39,10 @@ final class ServiceNames implements AutoCloseable {
   private @Nullable CompletableFuture<?> firstAttempt;
   private boolean closed;
 
-  /** The names of the newest read, and those that have left a directory since it began. */
+  /**
+   * The names returned by the latest read, plus those that have left a directory since that read
+   * began.
+   */
   private final Set<String> unconfirmed = new HashSet<>();
 
   private long reads;
@@ -50,7 +54,9 @@ final class ServiceNames implements AutoCloseable {
     this.directories = List.of(new Directory(keys.serving()), new Directory(keys.standby()));
   }
 
-  /** The last known names. Never fails, and waits only for the first attempt to list them. */
+  /**
+   * Returns the last known names. Never fails, and waits only for the first attempt to list them.
+   */
   synchronized CompletableFuture<SortedSet<String>> get() {
     if (firstAttempt == null) {
       firstAttempt =
@@ -67,7 +73,9 @@ final class ServiceNames implements AutoCloseable {
     return names;
   }
 
-  /** If the read fails, the watches alone count. */
+  /**
+   * Refreshes {@link #unconfirmed}. If the read fails, only the names seen by the watches remain.
+   */
   private CompletableFuture<Void> readBothDirectories() {
     long number;
     synchronized (this) {
@@ -88,7 +96,7 @@ final class ServiceNames implements AutoCloseable {
                     }));
   }
 
-  /** Runs an edit under the lock, and then tells the listener if the names differ. */
+  /** Runs an edit under the lock, and then notifies the listener if the names changed. */
   private void change(Runnable edit) {
     boolean changed;
     synchronized (this) {
@@ -111,7 +119,7 @@ final class ServiceNames implements AutoCloseable {
     }
   }
 
-  /** The keys {@code PREFIX/NAME/ID} of one prefix. */
+  /** Watches the {@code PREFIX/NAME/ID} keys under one prefix. */
   private final class Directory implements WatchListener {
     private final String prefix;
     private final Map<String, Set<String>> idsByName = new HashMap<>();

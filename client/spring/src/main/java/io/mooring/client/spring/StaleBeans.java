@@ -32,15 +32,17 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringValueResolver;
 
 /**
- * Finds the beans that a change of some properties may have made stale. It errs towards too many.
+ * Finds the beans that a property change may have made stale, erring on the side of including too
+ * many.
  *
- * <p>A bean is stale if it has {@linkplain PropertyReads read} one of the properties, or is
- * <em>opaque</em>: it can read properties or find beans in ways that no record shows. So is a bean
- * that depends on a stale one, however indirectly, since it may have copied a value.
+ * <p>A bean is stale if it has {@linkplain PropertyReads read} a changed property, or if it is
+ * <em>opaque</em>, meaning that it can read properties or look up beans without being recorded. A
+ * bean that depends on a stale bean, directly or indirectly, is also stale, because it may have
+ * copied a value.
  */
 final class StaleBeans {
 
-  /** A bean that holds one of these is opaque. */
+  /** A bean with an injection point of any of these types is opaque. */
   private static final List<Class<?>> LOOKUPS =
       List.of(
           PropertyResolver.class,
@@ -50,7 +52,8 @@ final class StaleBeans {
           BeanFactory.class);
 
   /**
-   * Their singletons often hold the context, but fetch none of the application's values with it.
+   * Singletons in these packages often hold the context, but don't use it to fetch the
+   * application's values.
    */
   private static final List<String> FRAMEWORKS =
       List.of("org.springframework.", StaleBeans.class.getPackageName() + ".");
@@ -62,9 +65,9 @@ final class StaleBeans {
   private final Map<String, Node> nodes = new HashMap<>();
 
   /**
-   * What is known of one bean.
+   * One bean in the dependency graph.
    *
-   * @param staticVariables the types of its static fields that are not final
+   * @param staticVariables the types of its non-final static fields
    */
   private record Node(
       boolean hasReadChange,
@@ -82,8 +85,8 @@ final class StaleBeans {
   }
 
   /**
-   * Selects the {@code @ConfigurationProperties} beans to bind again, each after those on which it
-   * depends.
+   * Returns the {@code @ConfigurationProperties} beans to rebind, with each bean after its
+   * dependencies.
    */
   List<String> toRebind(Collection<String> candidates) {
     return candidates.stream()
@@ -92,7 +95,7 @@ final class StaleBeans {
         .toList();
   }
 
-  /** Selects the {@code @RefreshScope} beans to create again. */
+  /** Returns the {@code @RefreshScope} beans to recreate. */
   Set<String> toRecreate(Collection<String> candidates) {
     if (candidates.isEmpty() || mayPassThroughStaticField()) {
       return Set.copyOf(candidates);
@@ -105,8 +108,9 @@ final class StaleBeans {
   }
 
   /**
-   * Whether any bean can reach a changed one without depending on it: because that one keeps its
-   * values in static fields, or because some bean offers the context in one.
+   * Returns whether a bean could reach a changed bean without a declared dependency, either because
+   * the changed bean has mutable static fields or because some bean exposes the context through a
+   * static field.
    */
   private boolean mayPassThroughStaticField() {
     List<String> all = List.of(beans.getBeanDefinitionNames());
@@ -119,7 +123,7 @@ final class StaleBeans {
                 .anyMatch(BeanFactory.class::isAssignableFrom));
   }
 
-  /** Returns a bean and all on which it depends. */
+  /** Returns a bean and its transitive dependencies. */
   private Stream<Node> closure(String bean) {
     Set<String> reached = new HashSet<>();
     Deque<String> next = new ArrayDeque<>(List.of(bean));
@@ -152,7 +156,8 @@ final class StaleBeans {
     try {
       if (definition.isSingleton()
           && beans.findAnnotationOnBean(name, ConfigurationProperties.class, false) != null) {
-        dependencies.remove(definition.getFactoryBeanName()); // Binding does not call the factory.
+        dependencies.remove(
+            definition.getFactoryBeanName()); // Rebinding does not call the factory.
       }
       List<DependencyDescriptor> points = pointsOf(name, definition);
       points.forEach(point -> dependencies.addAll(providedBy(point)));
@@ -165,12 +170,15 @@ final class StaleBeans {
               .<Class<?>>map(DependencyDescriptor::getDependencyType)
               .toList());
     } catch (RuntimeException | LinkageError e) {
-      // Its class names one that is absent, and cannot be inspected.
+      // The bean's class refers to a missing class, so it cannot be inspected.
       return new Node(hasReadChange, true, dependencies, List.of());
     }
   }
 
-  /** A singleton is not created again, so only what it holds matters. */
+  /**
+   * Returns the injection points to examine. Singletons are never recreated, so only their fields
+   * matter.
+   */
   private List<DependencyDescriptor> pointsOf(String name, RootBeanDefinition definition) {
     Class<?> type = reads.classOf(name);
     if (type == null) {
@@ -188,7 +196,9 @@ final class StaleBeans {
         .toList();
   }
 
-  /** Spring registers no dependency on the beans that a provider returns. */
+  /**
+   * Returns the beans that a provider can supply. Spring does not register those as dependencies.
+   */
   private List<String> providedBy(DependencyDescriptor point) {
     Class<?> type = point.getDependencyType();
     if (!ObjectFactory.class.isAssignableFrom(type)
@@ -199,7 +209,7 @@ final class StaleBeans {
     return List.of(beans.getBeanNamesForType(provided, true, false));
   }
 
-  /** An expression can name any bean. */
+  /** A SpEL expression also makes a bean opaque, because it can refer to any bean. */
   private static boolean isOpaque(DependencyDescriptor point, RootBeanDefinition definition) {
     Value value = point.getAnnotation(Value.class);
     return LOOKUPS.stream().anyMatch(type -> type.isAssignableFrom(point.getDependencyType()))

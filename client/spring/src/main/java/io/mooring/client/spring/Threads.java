@@ -5,11 +5,17 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
-/** The application's listeners and health indicators may block, so not on the client's threads. */
+/**
+ * Creates threads for running the application's listeners and health indicators, which may block
+ * and so must not run on the client's threads.
+ */
 final class Threads {
   private Threads() {}
 
-  /** One daemon thread, started by the first task. A shutdown discards delayed and new tasks. */
+  /**
+   * Returns a scheduler with one daemon thread, which starts with the first task. After shutdown,
+   * delayed and newly submitted tasks are discarded.
+   */
   static ScheduledExecutorService scheduler(String name) {
     CustomizableThreadFactory factory = new CustomizableThreadFactory(name + "-");
     factory.setDaemon(true);

@@ -16,12 +16,13 @@ import org.springframework.context.ApplicationContext;
 import reactor.core.publisher.Flux;
 
 /**
- * Makes Spring's default load balancer obey Mooring's weights. It is a bean in the context of each
- * service that the application calls. A balancer that the application declares stays as it is.
+ * Makes Spring's default load balancer honor Mooring's weights. This bean is registered in the load
+ * balancer context of each service that the application calls. Application-defined load balancers
+ * are left unchanged.
  *
- * <p>Spring's configuration {@code weighted} is no default to build on. It excludes those for zones
- * and sticky sessions, gives an instance from Eureka 1 beside Mooring's 100, and allocates an array
- * as long as the sum of the weights for each request.
+ * <p>Spring's {@code weighted} configuration is unsuitable as a default. It cannot be combined with
+ * the zone and sticky session configurations, it gives Eureka instances a weight of 1 against
+ * Mooring's 100, and for each request it allocates an array as long as the sum of the weights.
  */
 final class WeightedBalancing implements BeanPostProcessor {
 
@@ -53,13 +54,19 @@ final class WeightedBalancing implements BeanPostProcessor {
             && appliesWeights(outer.getDelegate()));
   }
 
-  /** Leaves the balancer one instance if the weights differ, and otherwise all. */
+  /**
+   * Picks a single instance by weight if the weights differ. Otherwise, passes all instances to the
+   * load balancer.
+   */
   private static final class Choice extends DelegatingServiceInstanceListSupplier {
 
-    /** What Mooring gives an instance that names no weight. */
+    /** Mooring's default weight for an instance. */
     private static final int DEFAULT_WEIGHT = 100;
 
-    /** 2^64 divided by the golden ratio. Its multiples spread evenly, also over a few calls. */
+    /**
+     * 2^64 divided by the golden ratio. Its multiples are evenly distributed, even over just a few
+     * calls.
+     */
     private static final long STEP = 0x9E3779B97F4A7C15L;
 
     private final AtomicLong position = new AtomicLong(ThreadLocalRandom.current().nextLong());
@@ -74,7 +81,7 @@ final class WeightedBalancing implements BeanPostProcessor {
     }
 
     @Override
-    @SuppressWarnings("rawtypes") // Spring's signature.
+    @SuppressWarnings("rawtypes") // Required by Spring's signature.
     public Flux<List<ServiceInstance>> get(Request request) {
       return delegate.get(request).map(this::choose);
     }
@@ -89,7 +96,7 @@ final class WeightedBalancing implements BeanPostProcessor {
       if (equal) {
         return instances;
       }
-      double fraction = (position.addAndGet(STEP) >>> 11) * 0x1.0p-53; // from 0 to below 1
+      double fraction = (position.addAndGet(STEP) >>> 11) * 0x1.0p-53; // in [0, 1)
       long rest = (long) (fraction * (double) total);
       for (ServiceInstance instance : instances) {
         rest -= weightOf(instance);

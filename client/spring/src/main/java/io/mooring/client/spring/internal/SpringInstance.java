@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.serviceregistry.Registration;
 
 /**
- * An instance as Spring Cloud sees it: at its first HTTP endpoint, or else its main one. The class
- * is public so that Jackson and Spring's expressions can call its getters.
+ * Adapts an instance to Spring Cloud, using its first HTTP endpoint, or its main endpoint if it has
+ * none. The class is public so that Jackson and SpEL can call its getters.
  */
 public final class SpringInstance implements Registration {
   private final ServiceInstance instance;
@@ -26,17 +26,17 @@ public final class SpringInstance implements Registration {
             .orElse(instance.endpoints().get(0));
   }
 
-  /** Marks the instance as unreachable for a time. */
+  /** Marks the instance as unreachable for the given duration. */
   public void eject(Duration time) {
     ejectedUntilNs = System.nanoTime() + time.toNanos();
   }
 
-  /** Not named as a getter, so that it stays out of an application's JSON. */
+  /** Deliberately not named like a getter, so that it is omitted from the application's JSON. */
   public boolean ejected() {
     return ejectedUntilNs - System.nanoTime() > 0;
   }
 
-  /** Returns its share of the traffic, with an operator's weight. */
+  /** Returns the instance's relative share of traffic, including any operator override. */
   public int weight() {
     return instance.weight();
   }
@@ -51,7 +51,7 @@ public final class SpringInstance implements Registration {
     return instance.name();
   }
 
-  /** An IPv6 address keeps its brackets, since Spring puts the host into URLs as it is. */
+  /** An IPv6 address keeps its brackets, because Spring inserts the host into URLs verbatim. */
   @Override
   public String getHost() {
     return url.getHost() != null ? url.getHost() : io.mooring.client.ServiceInstance.hostOf(url);

@@ -1,4 +1,9 @@
-/** Internal: what frameworks reach by reflection, and so must be public. Not an API. */
+/**
+ * Classes that must be public because frameworks access them by reflection. See {@link
+ * SpringInstance}.
+ *
+ * <p>Internal: not a supported API.
+ */
 @NullMarked
 package io.mooring.client.spring.internal;
 
