@@ -336,13 +336,12 @@ final class RocksStore implements OrderedStore {
    * @return the value, or null when there is none
    */
   @Nullable ByteBuffer get(Space space, ReadOptions options, byte[] key, ScratchPool.Pair scratch) {
+    if (!scratch.key().fits(key.length)) {
+      return getOnHeap(space, options, key);
+    }
     ColumnFamilyHandle family = family(space);
     ScratchPool.Scratch value = scratch.value();
     try {
-      if (!scratch.key().fits(key.length)) {
-        byte[] found = db.get(family, options, key);
-        return found == null ? null : ByteBuffer.wrap(found).asReadOnlyBuffer();
-      }
       // RocksJava reports an absent key by a C++ exception, which costs more than the lookup.
       if (space == Space.DEAD && !db.keyMayExist(family, options, scratch.key().filledWith(key))) {
         return null;
@@ -352,6 +351,16 @@ final class RocksStore implements OrderedStore {
         db.get(family, options, key, value.large(bytes));
       }
       return bytes == RocksDB.NOT_FOUND ? null : value.readOnly(bytes);
+    } catch (RocksDBException e) {
+      throw errors.of("cannot read", e);
+    }
+  }
+
+  /** Like {@link #get}, for a key or value that is too large for the scratch buffers. */
+  @Nullable ByteBuffer getOnHeap(Space space, ReadOptions options, byte[] key) {
+    try {
+      byte[] found = db.get(family(space), options, key);
+      return found == null ? null : ByteBuffer.wrap(found).asReadOnlyBuffer();
     } catch (RocksDBException e) {
       throw errors.of("cannot read", e);
     }

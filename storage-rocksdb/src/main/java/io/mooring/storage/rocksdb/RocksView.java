@@ -36,6 +36,15 @@ final class RocksView implements StoreView {
   }
 
   @Override
+  public @Nullable ByteBuffer get(Space space, byte[] key, int minBytes) {
+    if (minBytes <= ScratchPool.VALUE_BYTES) {
+      return get(space, key);
+    }
+    checkOpen();
+    return store.getOnHeap(space, snapshot.readOptions(), key);
+  }
+
+  @Override
   public StoreCursor cursor(Space space) {
     return cursor(space, null);
   }

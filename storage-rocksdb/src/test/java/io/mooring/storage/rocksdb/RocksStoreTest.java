@@ -568,6 +568,10 @@ class RocksStoreTest {
       assertThat(text(cursor.value())).isEqualTo(longValue);
       assertThat(get(view, Space.LATEST, "m")).isEqualTo(longValue);
       assertThat(get(view, Space.LATEST, longKey + "absent")).isNull();
+      for (int minBytes : new int[] {0, longValue.length()}) {
+        assertThat(text(view.get(Space.LATEST, new byte[] {'m'}, minBytes))).isEqualTo(longValue);
+        assertThat(view.get(Space.LATEST, new byte[] {'n'}, minBytes)).isNull();
+      }
     }
   }
 

@@ -16,7 +16,7 @@ final class CountCheckpoints {
   static final CountCheckpoints NONE = new CountCheckpoints(List.of());
 
   /** Each takes at most eight bytes per part of the key space. */
-  static final int MAX_CHECKPOINTS = 32;
+  private static final int MAX_CHECKPOINTS = 64;
 
   /**
    * The counts at a main revision.

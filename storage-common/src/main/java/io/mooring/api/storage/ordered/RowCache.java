@@ -30,7 +30,7 @@ final class RowCache {
   private static final int EVICTION_SLOTS = 64;
 
   /** Larger rows are not cached: they would evict too many others. */
-  private static final int LARGEST_ROW_BYTES = 16 << 10;
+  static final int LARGEST_ROW_BYTES = 16 << 10;
 
   /** A full cache admits one in so many of the keys that were missed twice. */
   private static final int FULL_ADMISSION_PART = 64;

@@ -175,7 +175,8 @@ abstract class StoreReads implements VersionReader {
       fetchPayload(slot);
     }
     if (slot.main <= newestMain() && !slot.tombstone() && wantsToSee(key)) {
-      seen(slot.toRow(key.clone(), withPayload && !slot.reference, false, codec));
+      boolean cacheable = !slot.reference && slot.payloadLength <= RowCache.LARGEST_ROW_BYTES;
+      seen(slot.toRow(key.clone(), withPayload && cacheable, false, codec));
     }
     return true;
   }
@@ -239,7 +240,7 @@ abstract class StoreReads implements VersionReader {
   final void fetchPayload(VersionSlot slot) {
     long main = slot.main;
     int sub = slot.sub;
-    ByteBuffer stored = view().get(Space.HISTORY, RevisionKey.of(main, sub));
+    ByteBuffer stored = view().get(Space.HISTORY, RevisionKey.of(main, sub), slot.payloadLength);
     if (stored == null) {
       throw codec.damaged("at revision " + main + "." + sub + " is missing", null);
     }

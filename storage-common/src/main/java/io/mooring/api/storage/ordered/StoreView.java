@@ -14,6 +14,14 @@ public interface StoreView extends AutoCloseable {
    */
   @Nullable ByteBuffer get(Space space, byte[] key);
 
+  /**
+   * {@link #get(Space, byte[])} for a value that has at least {@code minBytes}. A store that copies
+   * values can then choose its buffer without reading the value twice.
+   */
+  default @Nullable ByteBuffer get(Space space, byte[] key, int minBytes) {
+    return get(space, key);
+  }
+
   /** Opens a cursor that stands before the first row. Close it before the view. */
   StoreCursor cursor(Space space);
 
