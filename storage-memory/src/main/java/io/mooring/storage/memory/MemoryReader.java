@@ -11,6 +11,7 @@ import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeReader;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** Reads from trees. Snapshots read frozen trees; a batch reads the trees that it is editing. */
@@ -58,9 +59,25 @@ abstract class MemoryReader implements VersionReader {
   @Override
   public final long count(byte[] from, byte @Nullable [] to, long atRevision) {
     checkOpen();
-    return atRevision >= newestMain()
-        ? live().count(from, to)
-        : VersionReader.super.count(from, to, atRevision);
+    long count = live().count(from, to);
+    if (atRevision >= newestMain()) {
+      return count;
+    }
+    // Undo the later creations and deletions, unless walking the keys is less work.
+    ChangeWindow<LinkedRow> history = history();
+    int first = history.lowerBound(atRevision + 1, 0);
+    if (history.size() - first > count) {
+      return VersionReader.super.count(from, to, atRevision);
+    }
+    for (int i = first; i < history.size(); i++) {
+      LinkedRow row = history.at(i);
+      if ((row.tombstone() || row.version == 1)
+          && Arrays.compareUnsigned(row.key, from) >= 0
+          && (to == null || Arrays.compareUnsigned(row.key, to) < 0)) {
+        count += row.tombstone() ? 1 : -1;
+      }
+    }
+    return count;
   }
 
   @Override

@@ -7,6 +7,7 @@ import static io.mooring.api.storage.tck.TckAssertions.assertPeek;
 import static io.mooring.api.storage.tck.TckAssertions.assertRange;
 import static io.mooring.api.storage.tck.TckAssertions.assertReader;
 import static io.mooring.api.storage.tck.TckAssertions.assertState;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
@@ -51,6 +52,50 @@ abstract class MetamorphicCases extends DamageCases {
           reopenEmpty();
           new RandomRun(random, true).run();
         });
+  }
+
+  /** Engines count large ranges without walking them, so this needs more keys than other cases. */
+  @Test
+  void countsAtOldRevisionsOfALargeStore() {
+    Seeds.run(
+        3,
+        random -> {
+          reopenEmpty();
+          for (int step = 0; step < 120; step++) {
+            for (int i = 0; i < 100; i++) {
+              byte[] key = numberedKey(random);
+              store.next();
+              if (random.nextInt(4) == 0 && store.model().aliveAt(key, Long.MAX_VALUE) != null) {
+                store.delete(key);
+              } else {
+                store.put(key, 0, key);
+              }
+            }
+            long compacted = store.model().last().compactRevision();
+            store.commit(step % 50 == 49 ? store.revision() - 3_000 : compacted);
+            maintainAll();
+            if (step == 70) {
+              reopen();
+            }
+            assertCountAtAnOldRevision(random);
+          }
+        });
+  }
+
+  private void assertCountAtAnOldRevision(Random random) {
+    long oldest = Math.max(1, store.model().last().compactRevision());
+    long revision = Math.max(oldest, store.revision() - random.nextInt(4_000));
+    byte[] from = random.nextBoolean() ? new byte[0] : numberedKey(random);
+    byte[] to = random.nextBoolean() ? null : numberedKey(random);
+    try (Snapshot snapshot = engine().snapshot()) {
+      assertThat(snapshot.count(from, to, revision))
+          .as("count at %d of %d", revision, store.revision())
+          .isEqualTo(store.model().range(from, to, revision).size());
+    }
+  }
+
+  private static byte[] numberedKey(Random random) {
+    return TckStore.bytes("k" + random.nextInt(6_000));
   }
 
   private final class RandomRun {
