@@ -17,12 +17,12 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The routes below {@code /console/api/} of one client loop. */
+/** The routes under {@code /console/api/}. One instance per client event loop. */
 final class ApiRoutes extends JsonApi {
 
   static final String PREFIX = Console.PATH + "api/";
 
-  /** Enough for two keys of the largest default size, in base64. */
+  /** Fits two base64-encoded keys of the default maximum size. */
   private static final int MAX_BODY_BYTES = 4 << 20;
 
   ApiRoutes(HttpPipeline.Parts pipeline) {
@@ -30,20 +30,24 @@ final class ApiRoutes extends JsonApi {
   }
 
   /**
-   * Adds a route that only reads.
+   * Adds a read-only route.
    *
-   * @param need the least that the caller must have while users are on
+   * @param need the minimum access that the caller needs when authentication is enabled
    */
   void get(String path, Need need, Function<ApiCall, Future<JsonObject>> handler) {
     add("GET", path, call -> handler.apply(call).map(this::ok)).needs(need);
   }
 
-  /** Like {@link #get}, for a route that changes something, or whose arguments need a body. */
+  /**
+   * Like {@link #get}, for a route that modifies state or takes its arguments in the request body.
+   */
   void post(String path, Need need, Function<ApiCall, Future<JsonObject>> handler) {
     add("POST", path, call -> handler.apply(call).map(this::ok)).body(MAX_BODY_BYTES).needs(need);
   }
 
-  /** Adds a route that anyone may call, and whose reply need not be JSON. */
+  /**
+   * Adds a route that requires no authentication by default, and whose response need not be JSON.
+   */
   RouteTable.Route add(String method, String path, Function<ApiCall, Future<HttpReply>> handler) {
     return routes().add(method, PREFIX + path, exchange -> handler.apply(callOf(exchange)));
   }

@@ -25,11 +25,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of the console, from the class path. Each is read when it is first asked for, and then
- * kept; all together have about 400 KB. They hold no data, so they need no login. Any thread.
+ * Serves the console's static files from the class path. Each file is loaded on first request and
+ * then cached; together they take about 400 KB. They contain no user data, so they are served
+ * without authentication. Thread-safe.
  *
- * <p>The {@code StaticHandler} of vertx-web would unpack the files into a directory, and prefer
- * files of the same name in the working directory.
+ * <p>The vertx-web {@code StaticHandler} is not used because it would unpack the files into a
+ * directory, and would prefer files of the same name in the working directory.
  */
 public final class Assets {
 
@@ -37,7 +38,9 @@ public final class Assets {
   private static final String OWN = "/io/mooring/console/web/";
   private static final String WEBJARS = "/META-INF/resources/webjars/";
 
-  /** The directories below {@code vendor/}, with the versions in the poms. */
+  /**
+   * Maps each directory under {@code vendor/} to its WebJar path. The versions must match the POMs.
+   */
   private static final Map<String, String> LIBRARIES =
       Map.of(
           "lit", "lit/3.3.1/",
@@ -53,11 +56,14 @@ public final class Assets {
           "css", "text/css; charset=utf-8",
           "svg", "image/svg+xml");
 
-  /** Has no dot in a directory, so that no name leads out of the console's files. */
+  /** Valid asset paths. Directory names cannot contain a dot, which prevents path traversal. */
   private static final String NAME =
       "(?:vendor/([a-z-]{1,20})/)?((?:[a-z-]{1,30}/){0,3}[\\w-][\\w.-]{0,60}\\.(html|js|css|svg))";
 
-  /** The only inline script is the import map, which is allowed by its hash. */
+  /**
+   * The Content Security Policy. The only inline script is the import map, which is allowed by its
+   * hash.
+   */
   private static final String POLICY =
       "default-src 'none'; script-src 'self' 'sha256-%s'; style-src 'self'; img-src 'self';"
           + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
@@ -70,18 +76,18 @@ public final class Assets {
   private final ReaderPool readers;
 
   /**
-   * Creates the files of a member.
+   * Creates the asset cache of a member.
    *
-   * @param readers the threads that may wait for the disk
+   * @param readers the threads that load files, since that may block on disk I/O
    */
   public Assets(ReaderPool readers) {
     this.readers = readers;
   }
 
   /**
-   * Answers the request for a file, or passes it on if there is none of that name.
+   * Serves a file, or passes the request to the next handler if the file does not exist.
    *
-   * @param path below {@code /console/}; empty for the first page
+   * @param path relative to {@code /console/}; empty for the index page
    */
   void serve(RoutingContext context, Loop loop, String path) {
     HttpMethod method = context.request().method();
@@ -107,7 +113,7 @@ public final class Assets {
             });
   }
 
-  /** Browsers ask again each time, so that they never mix the files of two releases. */
+  /** Makes browsers revalidate on every use, so that they never mix files from two releases. */
   private static void send(RoutingContext context, Asset asset) {
     HttpServerResponse response =
         context
@@ -119,7 +125,7 @@ public final class Assets {
     if (asset.tag().equals(context.request().getHeader(HttpHeaders.IF_NONE_MATCH))) {
       response.setStatusCode(304).end();
     } else {
-      // Over HTTP/2, Vert.x would send a body for HEAD, too.
+      // Over HTTP/2, Vert.x would send a body even for a HEAD request.
       boolean head = context.request().method().equals(HttpMethod.HEAD);
       response
           .putHeader(HttpHeaders.CONTENT_TYPE, asset.type())
@@ -157,7 +163,9 @@ public final class Assets {
     }
   }
 
-  /** Browsers hash the text after they have changed its line ends to line feeds. */
+  /**
+   * Extracts the import map with line endings normalized to LF, as browsers do before they hash it.
+   */
   private static byte[] importMap(byte[] page) {
     String html = new String(page, UTF_8).replace("\r\n", "\n");
     String opening = "<script type=\"importmap\">";

@@ -21,9 +21,9 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
 
 /**
- * The download of a backup: a user with the role root gets a {@link BackupTickets ticket}, and the
- * browser follows a link with it. The file is that of Maintenance.Snapshot, which checks the user
- * again, and which reads no faster than the browser takes it.
+ * Serves backup downloads. A user with the root role obtains a {@link BackupTickets ticket}, and
+ * the browser then follows a link that contains it. The file comes from Maintenance.Snapshot, which
+ * authorizes the user again and reads only as fast as the browser downloads.
  */
 final class BackupRoutes {
 
@@ -33,7 +33,10 @@ final class BackupRoutes {
           "mooring: the download link has expired, was already used, or was issued by another"
               + " member; start the download again");
 
-  /** The SHA-256 that follows the pages of the file, and that no message counts as remaining. */
+  /**
+   * The size of the SHA-256 digest at the end of the file, which {@code remaining_bytes} does not
+   * include.
+   */
   private static final int DIGEST_BYTES = 32;
 
   private final Console.Parts parts;
@@ -54,7 +57,7 @@ final class BackupRoutes {
                     .put(
                         "ticket",
                         tickets.issue(call.context().credentials(), parts.loop().nowNs()))));
-    // A link carries no token. The service checks the user of the ticket.
+    // A link carries no token, so the service authorizes the ticket's user instead.
     api.add("GET", "backup", call -> download(api, call));
   }
 
@@ -64,7 +67,8 @@ final class BackupRoutes {
     if (credentials == null) {
       throw NO_TICKET.exception();
     }
-    // The revision of the view that the service takes in this same turn, or a later one.
+    // The service takes its view in this same event loop task, so the backup is at this revision or
+    // a later one.
     String name = "mooring-revision-" + parts.consensus().view().revision() + ".db";
     parts
         .services()
@@ -76,7 +80,7 @@ final class BackupRoutes {
     return Future.succeededFuture(HttpReply.WRITTEN_BY_ROUTE);
   }
 
-  /** Writes the blobs of the messages as one response. */
+  /** Writes the blobs of the snapshot stream as a single HTTP response. */
   private static final class Download implements ReplyStream {
     private final ApiRoutes api;
     private final HttpServerResponse response;
@@ -107,7 +111,7 @@ final class BackupRoutes {
 
     private void write(SnapshotResponse message) {
       if (!response.headWritten()) {
-        // With the length a browser shows progress, and notices a download that breaks off.
+        // Content-Length lets the browser show progress and detect a truncated download.
         long length = message.getBlob().size() + message.getRemainingBytes() + DIGEST_BYTES;
         response
             .putHeader(HttpHeaders.CONTENT_TYPE, "application/octet-stream")

@@ -10,9 +10,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tickets for the download of a backup. A browser writes a response straight to its disk only if it
- * follows a link, which carries no header. A token in the link would stay in the browser's history
- * and in the logs of proxies; a ticket is good for one request within seconds. Any thread.
+ * Issues single-use tickets for backup downloads. A browser streams a response straight to disk
+ * only when it follows a link, and a link cannot carry headers. An auth token in the URL would end
+ * up in the browser history and in proxy logs, whereas a ticket is valid for one request and
+ * expires within seconds. Thread-safe.
  */
 final class BackupTickets {
 
@@ -24,7 +25,7 @@ final class BackupTickets {
   private final SecureRandom random = new SecureRandom();
   private final Map<String, Ticket> tickets = new ConcurrentHashMap<>();
 
-  /** Returns a ticket that stands for the credentials. */
+  /** Returns a new ticket that can be redeemed for the credentials. */
   String issue(Credentials credentials, long nowNs) {
     expire(nowNs);
     if (tickets.size() >= MAX_TICKETS) {
@@ -37,7 +38,10 @@ final class BackupTickets {
     return name;
   }
 
-  /** Returns the credentials of a ticket; null if it is unknown, used or expired. */
+  /**
+   * Consumes a ticket and returns its credentials, or null if it is unknown, already used or
+   * expired.
+   */
   @Nullable Credentials redeem(String name, long nowNs) {
     expire(nowNs);
     Ticket ticket = tickets.remove(name);

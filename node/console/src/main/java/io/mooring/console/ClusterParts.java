@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the routes about the cluster share between all loops of a member. Any thread. */
+/**
+ * State that the console's cluster-wide routes share across all event loops of a member.
+ * Thread-safe.
+ */
 public final class ClusterParts {
 
   private final Inquiries inquiries;
@@ -27,9 +30,9 @@ public final class ClusterParts {
   private final BackupTickets tickets = new BackupTickets();
 
   /**
-   * Creates the parts, and gives the inquiries their topics.
+   * Creates the shared state and registers the console's peer query handlers.
    *
-   * @param maintenance moves the leader
+   * @param maintenance performs leadership transfers
    */
   public ClusterParts(
       Inquiries inquiries,
@@ -51,18 +54,19 @@ public final class ClusterParts {
     LeaderRoutes.answer(inquiries, maintenance);
   }
 
-  /** The way to ask any member. */
+  /** Returns the peer queries, which can be sent to any member. */
   public Inquiries inquiries() {
     return inquiries;
   }
 
-  /** The way to ask the leader which leases the expiry guard holds. */
+  /** Returns the query that asks the leader for the leases whose expiry the guard is deferring. */
   public HeldLeases heldLeases() {
     return heldLeases;
   }
 
   /**
-   * Returns the answer of each connected member that gives one in time, by its id in hexadecimal.
+   * Queries this member and all connected members. Returns the responses that arrive in time, keyed
+   * by hexadecimal member ID.
    */
   Future<Map<String, JsonObject>> askAll(
       CallContext call, MemberTable members, String topic, JsonObject question, long timeoutNs) {

@@ -17,16 +17,16 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the console on one client loop. Its routes are made when the first request needs them. */
+/** Serves the console on one client event loop. The API routes are created on first use. */
 public final class Console {
 
-  /** The path of the first page. */
+  /** The path of the index page. */
   public static final String PATH = "/console/";
 
   /**
-   * What the routes of one client loop work with.
+   * The dependencies of the routes on one client event loop.
    *
-   * @param services the services of that loop, which also answer its RPCs
+   * @param services the same service instances that handle that event loop's RPCs
    */
   public record Parts(
       Loop loop,
@@ -41,7 +41,6 @@ public final class Console {
       CatalogueRoutes catalogueRoutes,
       DnsRoutes dns) {
 
-    /** The way to the state of the member. */
     AccessControl access() {
       return services.access();
     }
@@ -53,9 +52,9 @@ public final class Console {
   private @Nullable ApiRoutes api;
 
   /**
-   * Creates the console of a loop.
+   * Creates the console for one event loop.
    *
-   * @param assets shared by the loops of a member
+   * @param assets shared by all event loops of the member
    */
   public Console(Parts parts, HttpPipeline.Parts pipeline, Assets assets) {
     this.parts = parts;
@@ -63,7 +62,10 @@ public final class Console {
     this.assets = assets;
   }
 
-  /** Adds the console, and leads browsers there from the root page, which must be added later. */
+  /**
+   * Adds the console's routes, including a redirect from {@code /} for browsers. Any other handler
+   * for {@code /} must be added afterward.
+   */
   public void addTo(Router router) {
     router.route().order(-1).handler(Console::keepLoginAtProxy);
     router.get("/").handler(Console::leadBrowsers);
@@ -92,7 +94,7 @@ public final class Console {
   private void handle(RoutingContext context) {
     String path = context.request().path();
     HttpServerResponse response = context.response();
-    // No other site may read or embed any of this, whatever --cors allows it elsewhere.
+    // Other origins must not read or embed console resources, regardless of --cors.
     response.headers().remove(HttpHeaders.ACCESS_CONTROL_ALLOW_ORIGIN);
     response
         .putHeader("Cross-Origin-Resource-Policy", "same-origin")
@@ -112,8 +114,9 @@ public final class Console {
   }
 
   /**
-   * At any status 401 a browser forgets its Basic credentials for a proxy. So the pages get 403,
-   * from all routes, and read from the body that a login is needed.
+   * Rewrites 401 to 403 for console requests on all routes, because any 401 makes a browser discard
+   * its Basic credentials for a reverse proxy. The pages learn from the response body that a login
+   * is required.
    */
   private static void keepLoginAtProxy(RoutingContext context) {
     if (context.request().getHeader(BrowserGuard.CONSOLE_HEADER) != null) {
@@ -136,7 +139,9 @@ public final class Console {
     }
   }
 
-  /** The location is relative, so that it also holds below a path of a reverse proxy. */
+  /**
+   * Uses a relative location, so that the redirect also works under a reverse proxy's path prefix.
+   */
   private static void redirect(HttpServerResponse response) {
     response.setStatusCode(302).putHeader(HttpHeaders.LOCATION, PATH.substring(1)).end();
   }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The address of a member's console, for the person who has started it. */
+/** Builds the console URL to show to the operator who started the member. */
 public final class ConsoleUrl {
 
   private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::");
@@ -15,8 +15,8 @@ public final class ConsoleUrl {
   private ConsoleUrl() {}
 
   /**
-   * Returns the address; none if the console is off, or if the settings do not say where a browser
-   * reaches it: on a Unix socket, or on the port 0.
+   * Returns the URL. The result is empty if the console is disabled, or if the configuration does
+   * not determine an address for a browser, as with a Unix socket or port 0.
    */
   public static Optional<String> of(NodeConfig config) {
     NodeConfig.Urls urls = config.urls();

@@ -15,7 +15,8 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The route that tells where, and under which name, DNS answers for a service. One for each loop.
+ * The route that reports the DNS listener's address and a service's DNS name. One instance per
+ * event loop.
  */
 public final class DnsRoutes {
 
@@ -24,9 +25,9 @@ public final class DnsRoutes {
   private final CatalogueService access;
 
   /**
-   * Creates the route of a client loop.
+   * Creates the route for a client event loop.
    *
-   * @param dns null if the member serves none
+   * @param dns null if the member does not serve DNS
    */
   public DnsRoutes(@Nullable DnsServer dns, CatalogueReader catalogue, CatalogueService access) {
     this.dns = dns;
@@ -53,7 +54,7 @@ public final class DnsRoutes {
         .reader(call.context())
         .compose(
             reader -> {
-              // A user must not learn here that a service exists of which it may read nothing.
+              // Don't reveal that a service exists to a user who cannot read any of its instances.
               Service service = catalogue.view().service(name);
               if (service == null || Selection.of(reader::mayRead).count(service).total() == 0) {
                 return Future.succeededFuture(answer);

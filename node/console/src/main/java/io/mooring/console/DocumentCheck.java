@@ -16,24 +16,30 @@ import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 
-/** Checks that a YAML or properties document parses, for the editor and for {@code mooring put}. */
+/**
+ * Checks that a YAML or properties document parses. Used by the console's editor and by {@code
+ * mooring put}.
+ */
 public final class DocumentCheck {
 
-  /** The most that the starter's parser takes. */
+  /** The size limit of the Spring starter's parser. */
   private static final int MAX_CHARS = 3 << 20;
 
-  /** The keys that the starter for Spring reads. */
+  /** Matches the keys that the Spring starter reads. */
   private static final Pattern SPRING_KEY =
       Pattern.compile("(/namespaces/[^/]+)?/config/[^/]+/.*", Pattern.DOTALL);
 
   private DocumentCheck() {}
 
-  /** Returns whether a key has the extension of a document. */
+  /** Returns whether a key has a YAML or properties file extension. */
   public static boolean isDocument(String key) {
     return key.endsWith(".yml") || key.endsWith(".yaml") || key.endsWith(".properties");
   }
 
-  /** Returns why a text does not parse as the {@linkplain #isDocument document}, or nothing. */
+  /**
+   * Returns the parse error for a {@linkplain #isDocument document}, or an empty string if it is
+   * valid.
+   */
   public static String problem(String key, String text) {
     return key.endsWith(".properties")
         ? propertiesProblem(text)
@@ -41,9 +47,10 @@ public final class DocumentCheck {
   }
 
   /**
-   * Returns why a text is not YAML, or nothing.
+   * Returns the YAML parse error, or an empty string if the text is valid.
    *
-   * @param forSpring also refuses what is valid elsewhere, such as a list, or an unknown tag
+   * @param forSpring whether to also reject valid YAML that Spring cannot load, such as a top-level
+   *     list or an unknown tag
    */
   static String yamlProblem(String text, boolean forSpring) {
     LoaderOptions options = new LoaderOptions();
@@ -67,7 +74,7 @@ public final class DocumentCheck {
     } catch (YAMLException e) {
       return ParseFailure.describe(e);
     } catch (RuntimeException e) {
-      return "a value does not match its tag"; // SnakeYAML checks few of them
+      return "a value does not match its tag"; // SnakeYAML validates few tags itself
     }
   }
 
@@ -85,11 +92,11 @@ public final class DocumentCheck {
   }
 
   /**
-   * Measures documents with their aliases written out. The loader hashes and prints keys in that
-   * form, in which a few lines can take gigabytes, or have no end.
+   * Limits the size of documents with their aliases expanded. The loader hashes and prints keys in
+   * expanded form, in which a few lines can take gigabytes or recurse forever.
    */
   private static final class Expansion {
-    /** Twice what the parser allows without aliases. */
+    /** Twice the nesting depth that the parser allows without aliases. */
     private static final int MAX_DEPTH = 100;
 
     private static final int MAX_ADDED_CHARS = 1 << 20;

@@ -4,13 +4,13 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.machine.auth.Access.Need;
 import io.vertx.core.json.JsonObject;
 
-/** The route with which the editor checks a document of an application's configuration. */
+/** The route that the editor calls to validate an application's configuration document. */
 final class DocumentRoutes {
 
-  /** SnakeYAML keeps the text as code points, and each scalar as a string. */
+  /** SnakeYAML stores the text as code points, and each scalar again as a string. */
   private static final long BYTES_PER_CHAR = 6;
 
-  /** A node with its two marks, and the object that is made from it. */
+  /** The heap size of a node, its start and end marks, and the object constructed from it. */
   private static final long NODE_BYTES = 400;
 
   private DocumentRoutes() {}
@@ -37,7 +37,10 @@ final class DocumentRoutes {
         });
   }
 
-  /** Estimates the heap of a parsed document from the characters that may begin or end a node. */
+  /**
+   * Estimates the heap size of the parsed document by counting the characters that can start or end
+   * a node.
+   */
   private static long parsedBytes(String text) {
     long nodes = text.chars().filter(next -> "\n\r,:?[{-".indexOf(next) >= 0).count();
     return BYTES_PER_CHAR * text.length() + NODE_BYTES * nodes;

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 
 /**
- * Asks the leader, which alone keeps the time of leases, which of them expire next. Any user may
- * know the time of a lease whose id it has, as with LeaseTimeToLive. Any thread.
+ * Asks the leader which leases expire next, because only the leader tracks lease deadlines. As with
+ * LeaseTimeToLive, any user who knows a lease's ID may see its remaining time. Thread-safe.
  */
 final class Expiries {
 
@@ -25,7 +25,9 @@ final class Expiries {
   private final Inquiries inquiries;
   private final Consensus consensus;
 
-  /** Creates the expiries of a member, which answers others from {@code local} while it leads. */
+  /**
+   * Registers the query handler, which responds from {@code local} while this member is the leader.
+   */
   Expiries(Inquiries inquiries, Consensus consensus, LeaseExpiry local) {
     this.inquiries = inquiries;
     this.consensus = consensus;
@@ -48,7 +50,10 @@ final class Expiries {
         : ask(context, LongStream.of(ids).sorted().toArray(), limit);
   }
 
-  /** Does as {@link #among} for all leases. Only a user who may list leases may see the ids. */
+  /**
+   * Like {@link #among}, but considers all leases. The IDs must be shown only to a user who may
+   * list leases.
+   */
   Future<Map<Long, Long>> ofAll(CallContext context, int limit) {
     return ask(context, new long[0], limit);
   }

@@ -12,7 +12,9 @@ import io.vertx.core.json.JsonObject;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 
-/** The inquiry for the leases that the expiry guard holds, which only the leader knows. */
+/**
+ * The peer query for the leases whose expiry the guard is deferring. Only the leader knows them.
+ */
 public final class HeldLeases {
 
   private static final String TOPIC = "held-leases";
@@ -21,7 +23,7 @@ public final class HeldLeases {
   private final Inquiries inquiries;
   private final Consensus consensus;
 
-  /** Adds the topic to the inquiries of a member. */
+  /** Registers the query handler. */
   HeldLeases(Inquiries inquiries, Consensus consensus, LeaseExpiry leases) {
     this.inquiries = inquiries;
     this.consensus = consensus;
@@ -35,7 +37,10 @@ public final class HeldLeases {
     return new JsonObject().put("ids", new JsonArray(LongStream.of(ids).boxed().toList()));
   }
 
-  /** Asks the leader once; see {@link LeaseExpiry#held}. Fails without an answer in 3 s. */
+  /**
+   * Asks the leader, without retrying; see {@link LeaseExpiry#held}. Fails if there is no response
+   * within 3 s.
+   */
   public Future<long[]> ask(CallContext call) {
     long leaderId = consensus.status().leaderId();
     if (leaderId == 0) {

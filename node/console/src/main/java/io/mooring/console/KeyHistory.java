@@ -12,7 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What has happened to one key, and what has happened lately below a prefix. Newest first. */
+/** Lists the version history of a key, and the recent changes under a prefix, newest first. */
 final class KeyHistory {
 
   private static final int MAX_VERSIONS = 30;
@@ -21,17 +21,21 @@ final class KeyHistory {
   /** How far {@link #changes} looks back. */
   private static final int MAX_REVISIONS = 5_000;
 
-  /** Changes between two looks at the clock. A short list is whole on a busy machine, too. */
+  /**
+   * The number of changes between time budget checks. A short scan therefore completes even on a
+   * busy machine.
+   */
   private static final int CHANGES_PER_CHECK = 512;
 
   private KeyHistory() {}
 
   /**
-   * Lists the versions and deletions of a key. An engine cannot say when an absent key last
-   * existed, so each earlier revision is probed until one has it. That costs the same whatever else
-   * those revisions changed.
+   * Lists the versions and deletions of a key. An engine cannot report when an absent key last
+   * existed, so this probes each earlier revision until it finds the key. The cost does not depend
+   * on what else those revisions changed.
    *
-   * @param from the newest revision to look at: 0, or the {@code next} of the previous response
+   * @param from the newest revision to examine: 0, or the {@code next} field of the previous
+   *     response
    */
   static JsonObject versions(ReadableKeys keys, byte[] key, long from) {
     long newest = keys.newest();
@@ -68,10 +72,11 @@ final class KeyHistory {
   }
 
   /**
-   * Lists the last changes below a prefix. Pages poll this instead of watching, since a watch would
-   * send a browser every value of a busy store. {@code gap} says that some may be missing.
+   * Lists the latest changes under a prefix. Pages poll this instead of watching, because a watch
+   * would send the browser every value written to a busy store. The {@code gap} field indicates
+   * that changes may be missing.
    *
-   * @param after the {@code revision} of the previous response; 0 for the recent past
+   * @param after the {@code revision} field of the previous response, or 0 for all recent changes
    */
   static JsonObject changes(ReadableKeys keys, ByteString prefix, long after) {
     long newest = keys.newest();
@@ -80,11 +85,12 @@ final class KeyHistory {
     KeyRange range = KeyRange.ofPrefix(prefix);
     List<Change> last = new ArrayList<>();
     boolean whole = true;
-    // Cursors only move forward, so the newest changes are found in growing steps backward.
+    // Cursors only move forward, so scan windows of doubling size, starting with the newest
+    // revisions.
     for (long to = newest, step = 16; to >= from && whole; to -= step, step *= 2) {
       whole = collect(keys, range, Math.max(from, to - step + 1), to, last);
     }
-    // A page that is ahead of the store has seen a history that is lost.
+    // If the page is ahead of the store, the history that it saw has been lost.
     boolean gap = !whole || (after > 0 && from > after + 1) || after > newest;
     Rows rows = new Rows(MAX_CHANGES);
     for (Change change : last) {
@@ -97,7 +103,10 @@ final class KeyHistory {
     return new JsonObject().put("rows", rows.json()).put("gap", gap);
   }
 
-  /** Appends the last changes of some revisions, newest first. Returns whether those were all. */
+  /**
+   * Appends the latest changes in a revision range, newest first. Returns false if any were
+   * omitted.
+   */
   private static boolean collect(
       ReadableKeys keys, KeyRange range, long from, long to, List<Change> last) {
     ArrayDeque<Change> found = new ArrayDeque<>();

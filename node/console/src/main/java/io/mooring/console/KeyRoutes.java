@@ -10,11 +10,11 @@ import io.vertx.core.json.JsonObject;
 import java.util.function.Function;
 
 /**
- * What the page Keys reads and etcd's API has no bounded call for. Values and all writes go through
- * the gateway. The routes are POSTs because a key may be longer than a URL.
+ * Serves the reads of the Keys page for which the etcd API has no bounded call. Values and all
+ * writes go through the JSON gateway. The routes use POST because a key can be too long for a URL.
  *
- * <p>Every response has the newest {@code revision} and the {@code oldest} one that can be read. A
- * response with {@code next} is continued by passing that as {@code from}.
+ * <p>Every response contains the current {@code revision} and the {@code oldest} readable one. If a
+ * response contains {@code next}, pass that value as {@code from} to continue.
  */
 final class KeyRoutes {
 
@@ -39,7 +39,10 @@ final class KeyRoutes {
     return read(call, keys -> KeyTree.level(keys, prefix, from, keys.revision(revision)));
   }
 
-  /** Counts the readable keys of a prefix, and tells what the user may do with it or with a key. */
+  /**
+   * Reports the user's permissions on a key or prefix, and for a prefix, the number of readable
+   * keys.
+   */
   private Future<JsonObject> summary(ApiCall call) {
     ByteString key = call.arguments().bytes("key");
     KeyRange range =

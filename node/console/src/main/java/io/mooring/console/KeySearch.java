@@ -8,23 +8,23 @@ import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
 
 /**
- * The keys of a prefix that contain a text, with the beginnings of their values. One request scans
- * for a short time; the browser continues it.
+ * Searches a prefix for keys that contain a substring, and returns them with value previews. Each
+ * request scans for a limited time, and the browser continues with another request.
  *
- * @param text empty for all keys; the case of ASCII letters does not matter
- * @param inValues whether a key is also found by its value
+ * @param text the substring, matched ignoring ASCII case; empty matches all keys
+ * @param inValues whether to search values as well as keys
  */
 record KeySearch(ByteString prefix, ByteString text, boolean inValues) {
 
-  /** The cost of a comparison grows with the length of the text. */
+  /** Limits the cost of a comparison, which grows with the length of the search text. */
   static final int MAX_TEXT_BYTES = 256;
 
   private static final int MAX_ROWS = 100;
 
   /**
-   * Scans some keys.
+   * Scans the next batch of keys.
    *
-   * @param from empty, or the {@code next} of the previous response
+   * @param from empty, or the {@code next} field of the previous response
    */
   JsonObject run(ReadableKeys keys, ByteString from, long revision) {
     Rows rows = new Rows(MAX_ROWS);

@@ -7,9 +7,9 @@ import io.vertx.core.json.JsonObject;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One level of the keys as a tree, in which a slash ends the name of a folder. The scan seeks past
- * each folder and takes its size from the engine's counts, so its cost follows the number of rows,
- * not the number of keys below them.
+ * Lists one level of the key space as a tree, with slashes separating folder names. The scan seeks
+ * past each folder and gets its size from the engine's range counts, so the cost depends on the
+ * number of rows returned rather than on the number of keys under them.
  */
 final class KeyTree {
 
@@ -21,7 +21,7 @@ final class KeyTree {
   private final Rows rows = new Rows(MAX_ROWS);
   private boolean advanced;
 
-  /** The first key that has not been considered; null after the end of the key space. */
+  /** The next key to examine; null past the end of the key space. */
   private byte @Nullable [] position;
 
   private KeyTree(ReadableKeys keys, ByteString prefix, ByteString from, long revision) {
@@ -32,9 +32,9 @@ final class KeyTree {
   }
 
   /**
-   * Lists the keys and folders directly below a prefix; a folder is a row with a {@code count}.
+   * Lists the keys and folders directly under a prefix. Folder rows have a {@code count} field.
    *
-   * @param from empty, or the {@code next} of the previous response
+   * @param from empty, or the {@code next} field of the previous response
    */
   static JsonObject level(ReadableKeys keys, ByteString prefix, ByteString from, long revision) {
     KeyTree tree = new KeyTree(keys, prefix, from, revision);
@@ -57,7 +57,10 @@ final class KeyTree {
     return null;
   }
 
-  /** Adds keys up to the first folder, inclusive. Returns the next key if the response is full. */
+  /**
+   * Adds rows up to and including the first folder. Returns the key to continue from if the
+   * response is full or time is up, and otherwise null.
+   */
   private @Nullable ByteString scanToFolder(byte[] from, byte @Nullable [] to) {
     try (VersionCursor cursor = keys.snapshot().range(from, to, revision)) {
       for (VersionCursor.Step step; (step = cursor.step()) != VersionCursor.Step.END; ) {

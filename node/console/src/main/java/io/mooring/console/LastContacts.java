@@ -11,8 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * When this member was last connected with each of the others. It looks also while no page is open,
- * so that a page can say since when a member is down. One loop samples; any thread reads.
+ * Tracks when this member was last connected to each other member. It samples even while no page is
+ * open, so that a page can show how long a member has been down. One event loop samples, and any
+ * thread may read.
  */
 public final class LastContacts {
 
@@ -29,7 +30,7 @@ public final class LastContacts {
     this.clockNs = clockNs;
   }
 
-  /** Samples the connections from now on, until the loop closes. */
+  /** Starts sampling the connections periodically, until the event loop closes. */
   public void sampleOn(Loop loop) {
     var unused =
         loop.alignedTimer(
@@ -40,7 +41,10 @@ public final class LastContacts {
             });
   }
 
-  /** Returns the time since a member was last connected; empty if never since this one's start. */
+  /**
+   * Returns the time since a member was last connected; empty if it has not been connected since
+   * startup.
+   */
   OptionalLong sinceNs(long memberId) {
     Long atNs = connectedAtNs.get(memberId);
     return atNs == null ? OptionalLong.empty() : OptionalLong.of(clockNs.getAsLong() - atNs);

@@ -14,8 +14,8 @@ import io.vertx.core.json.JsonObject;
 import java.util.function.Supplier;
 
 /**
- * The route that moves the leader. Only the leader serves etcd's MoveLeader, so this member passes
- * the request on to it, with its user.
+ * The route that transfers leadership. Only the leader serves etcd's MoveLeader, so this member
+ * forwards the request to it with the caller's credentials.
  */
 final class LeaderRoutes {
 
@@ -27,7 +27,10 @@ final class LeaderRoutes {
     this.parts = parts;
   }
 
-  /** Lets the leader answer the inquiry with the service that answers the RPC. */
+  /**
+   * Registers the query handler that runs on the leader and delegates to the MoveLeader RPC's
+   * service.
+   */
   static void answer(Inquiries inquiries, MaintenanceService maintenance) {
     inquiries.answer(
         TOPIC,

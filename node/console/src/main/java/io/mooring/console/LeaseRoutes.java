@@ -17,16 +17,17 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * What the page of leases, locks and elections reads. A user who may not list all leases sees those
- * of the keys that it may read, which a range would tell it too.
+ * Serves the reads of the page that shows leases, locks and elections. A user who may not list all
+ * leases sees only the leases of readable keys, which a Range would also reveal.
  *
- * <p>Only the leader knows when leases expire. While none answers, rows lack {@code remainingMs}.
+ * <p>Only the leader knows when leases expire. While no leader responds, rows have no {@code
+ * remainingMs}.
  */
 final class LeaseRoutes {
 
   private static final int MAX_ROWS = 50;
 
-  /** Leases that one question to the leader may name. */
+  /** The maximum number of lease IDs in one query to the leader. */
   private static final int MAX_CANDIDATES = 20_000;
 
   private static final int LIST_COUNTED_KEYS = 1_000;
@@ -34,9 +35,10 @@ final class LeaseRoutes {
   private static final int DETAIL_COUNTED_KEYS = 100_000;
 
   /**
-   * The leases that a list chooses from.
+   * The leases from which a list is selected.
    *
-   * @param all whether all leases count; {@code ids} then has only the first
+   * @param all whether every lease is a candidate, in which case {@code ids} contains only the
+   *     first few
    */
   private record Candidates(LongArrayList ids, boolean all, long total, boolean complete) {}
 
@@ -55,7 +57,10 @@ final class LeaseRoutes {
     api.post("locks/one", Need.USER, this::lock);
   }
 
-  /** Lists the leases that expire next; with a prefix, those of its keys. */
+  /**
+   * Lists the leases that expire next. With a prefix, only leases attached to keys under it are
+   * included.
+   */
   private Future<JsonObject> list(ApiCall call) {
     CallContext context = call.context();
     ByteString prefix = call.arguments().bytes("prefix");
@@ -92,7 +97,8 @@ final class LeaseRoutes {
   }
 
   private static JsonObject list(ReadableKeys keys, Candidates found, Map<Long, Long> times) {
-    // The leader may know leases whose keys this user may not read, granted since the check.
+    // The leader may return leases granted since the permission check, whose keys this user cannot
+    // read.
     boolean unchecked = found.all && !keys.mayListLeases();
     Iterable<Long> ids = times.isEmpty() || unchecked ? found.ids : times.keySet();
     JsonArray rows = new JsonArray();
@@ -149,7 +155,10 @@ final class LeaseRoutes {
     return withTimes(call.context(), keys -> LockQueues.one(keys, name), List::of);
   }
 
-  /** Reads a response, and gives the requests of its queues the times of their leases. */
+  /**
+   * Builds a response and adds the lease's TTL and remaining time to each request in its lock
+   * queues.
+   */
   private Future<JsonObject> withTimes(
       CallContext context,
       Function<ReadableKeys, JsonObject> read,

@@ -13,10 +13,13 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 
-/** Scans of the readable keys that are attached to leases. */
+/** Scans the readable keys that are attached to leases. */
 final class LeasedKeys {
 
-  /** About 0.2 s of a reader thread. A limit in rows keeps what a page shows the same. */
+  /**
+   * About 0.2 s on a reader thread. A row limit, unlike a time limit, keeps the page's content
+   * stable.
+   */
   private static final int MAX_SCANNED = 500_000;
 
   /** A prefix with more keys is not worth sorting by lease. */
@@ -25,16 +28,16 @@ final class LeasedKeys {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Attachment(long leaseId, byte[] key) {}
 
-  /** Receives attachments in ascending order of their leases. */
+  /** Receives attached keys in ascending order of lease ID. */
   @FunctionalInterface
   interface Visitor {
-    /** Returns false to end the scan. */
+    /** Returns false to stop the scan. */
     boolean visit(long leaseId, byte[] key);
   }
 
   private LeasedKeys() {}
 
-  /** Visits the leased keys of a prefix, and returns whether those were all. */
+  /** Visits the leased keys under a prefix, and returns whether the scan was complete. */
   static boolean scan(ReadableKeys keys, ByteString prefix, Visitor visitor) {
     KeyRange range = KeyRange.ofPrefix(prefix);
     boolean fewerKeysThanLeases =
@@ -78,8 +81,8 @@ final class LeasedKeys {
   }
 
   /**
-   * Gives a lease's row its first {@code keys}, their {@code count}, and {@code more} if the count
-   * has stopped at its limit.
+   * Adds three fields to a lease's row: its first {@code keys}, their total {@code count}, and
+   * {@code more} if counting stopped at the limit.
    */
   static JsonObject describe(
       JsonObject lease, ReadableKeys keys, long leaseId, int listed, int counted) {

@@ -18,24 +18,28 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Locks, semaphores and elections, which the store knows only as keys. In etcd's recipe a request
- * is a key {@code <name>/<its lease in hex>}, and the keys below {@code <name>/} queue by their
- * create revisions. The Java client puts a number between the two parts.
+ * Reconstructs locks, semaphores and elections, which the store sees only as keys. In etcd's
+ * recipe, each request is a key {@code <name>/<lease ID in hex>}, and the keys under {@code
+ * <name>/} form a queue ordered by create revision. The Java client inserts a sequence number
+ * between the two parts.
  */
 final class LockQueues {
 
   private static final int MAX_QUEUES = 50;
   private static final int MAX_NAMES = 100_000;
 
-  /** Longer keys are no lock that a page could name, and would fill the heap. */
+  /**
+   * Longer keys are ignored, because a page could not refer to such a lock and the names would fill
+   * the heap.
+   */
   private static final int MAX_KEY_BYTES = 1024;
 
-  /** Requests of one queue that a list shows, and that the page of the queue shows. */
+  /** The number of requests shown per queue in the list, and on the queue's detail page. */
   private static final int LISTED = 4;
 
   private static final int DETAILED = 200;
 
-  /** Keys that one response looks at to order its queues. */
+  /** The maximum number of keys that one response scans to sort its queues. */
   private static final int MAX_ORDERED = 200_000;
 
   private record Request(ByteString key, long created, long leaseId) {}
@@ -47,11 +51,12 @@ final class LockQueues {
   private LockQueues() {}
 
   /**
-   * Lists the queues below a prefix, the longest first.
+   * Lists the queues under a prefix, longest first.
    *
-   * @param numbered whether a number before the lease is the Java client's, or else ends the name.
-   *     The keys do not tell. A number that the prefix reaches into always ends the name, or the
-   *     queue would list keys outside the prefix.
+   * @param numbered whether a number before the lease ID is the Java client's sequence number
+   *     rather than the last segment of the name, which the keys alone don't reveal. If the prefix
+   *     extends into the number, it always counts as part of the name, because the queue would
+   *     otherwise list keys outside the prefix.
    */
   static JsonObject list(ReadableKeys keys, ByteString prefix, boolean numbered) {
     Map<ByteString, Integer> lengths = new HashMap<>();
@@ -95,10 +100,12 @@ final class LockQueues {
     return queue(keys, name, DETAILED, MAX_ORDERED);
   }
 
-  /** Returns the name of the queue in which a key is a request, or null if it is none. */
+  /**
+   * Returns the name of the queue that a key belongs to, or null if the key is not a lock request.
+   */
   static @Nullable ByteString nameOf(byte[] key, long leaseId, boolean numbered) {
     int end = key.length > MAX_KEY_BYTES ? -1 : lastSlash(key, key.length);
-    // The Java client writes the id without a sign, Go and the Lock service with one.
+    // The Java client formats the lease ID as unsigned, whereas Go and the Lock service use a sign.
     if (end <= 0
         || !(endsWith(key, end, Long.toString(leaseId, 16))
             || (leaseId < 0 && endsWith(key, end, Long.toHexString(leaseId))))) {
@@ -130,7 +137,10 @@ final class LockQueues {
     return from < to && key[from] != '0';
   }
 
-  /** Lists the oldest requests. In a {@code partial} queue, others may be ahead of them. */
+  /**
+   * Lists a queue's oldest requests. If the result is marked {@code partial}, unlisted requests may
+   * be ahead of them.
+   */
   private static JsonObject queue(ReadableKeys keys, ByteString name, int listed, int ordered) {
     KeyRange below = KeyRange.ofPrefix(name.concat(ByteString.copyFromUtf8("/")));
     long revision = keys.newest();

@@ -23,8 +23,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is slow on a member: its latest slow requests, and its watch streams that lag. Both name the
- * keys of any user, so only a user with the role root gets them. Any thread.
+ * Reports a member's most recent slow requests and its lagging watch streams. Both can reveal any
+ * user's keys, so they require the root role. Thread-safe.
  */
 public final class MemberActivity {
 
@@ -33,35 +33,35 @@ public final class MemberActivity {
   private static final int MAX_REQUESTS = 50;
   private static final int MAX_STREAMS = 20;
 
-  /** Longer keys are cut off. */
+  /** Longer keys are truncated. */
   private static final int MAX_KEY_BYTES = 256;
 
   private record Seen(SlowRequest request, long atNs) {}
 
   private final List<WatchHub> hubs;
 
-  /** A ring, in which the oldest request is overwritten. */
+  /** A ring buffer that overwrites the oldest request. */
   private final AtomicReferenceArray<@Nullable Seen> latest =
       new AtomicReferenceArray<>(MAX_REQUESTS);
 
   private final AtomicLong slowCount = new AtomicLong();
 
   /**
-   * Creates the activity of a member.
+   * Creates the tracker for a member.
    *
-   * @param hubs one for each client loop; hubs may be added later
+   * @param hubs one per client event loop; the list may grow later
    */
   public MemberActivity(List<WatchHub> hubs) {
     this.hubs = hubs;
   }
 
-  /** Keeps a slow request, in place of the oldest one. */
+  /** Records a slow request, replacing the oldest one if the buffer is full. */
   public void slow(SlowRequest request) {
     latest.set(
         (int) (slowCount.getAndIncrement() % MAX_REQUESTS), new Seen(request, System.nanoTime()));
   }
 
-  /** Answers the inquiries for the activity. */
+  /** Registers the peer query handler. */
   void addTo(Inquiries inquiries) {
     inquiries.answer(
         TOPIC,

@@ -26,12 +26,12 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * The figures that a member reports of itself: those of its metrics that the console shows, and no
- * keys. Reading them blocks nothing. Any thread.
+ * The statistics that a member reports about itself: the subset of its metrics that the console
+ * shows. They contain no keys, and reading them never blocks. Thread-safe.
  *
- * @param peers the traffic with each other member
- * @param hubs one for each client loop
- * @param uptimeNs time since the member's start
+ * @param peers the traffic meter for each other member
+ * @param hubs one per client event loop
+ * @param uptimeNs the time since the member started
  */
 public record MemberFigures(
     MemberInfo member,
@@ -46,7 +46,7 @@ public record MemberFigures(
 
   static final String TOPIC = "figures";
 
-  /** The meters of disk, history, log and engine. */
+  /** The meters for the disk, key history, Raft log and storage engine. */
   public record Storage(
       StoreCapacity capacity,
       DiskSpace disk,
@@ -54,7 +54,7 @@ public record MemberFigures(
       Histogram logSyncsNs,
       Histogram engineWritesNs) {}
 
-  /** Answers the inquiries for the figures. Like the metrics, they need no user. */
+  /** Registers the peer query handlers. Like the metrics, they require no authentication. */
   void addTo(Inquiries inquiries) {
     inquiries.answer(TOPIC, Need.NOTHING, (context, arguments) -> Future.succeededFuture(read()));
     inquiries.answer(
@@ -72,7 +72,7 @@ public record MemberFigures(
             .put("version", member.ownVersion())
             .put("uptimeSeconds", uptimeNs.getAsLong() / 1e9)
             .put("heapUsed", runtime.totalMemory() - runtime.freeMemory())
-            .put("heapMax", Resources.PROCESS.heapBytes()) // both are of the whole process
+            .put("heapMax", Resources.PROCESS.heapBytes()) // both are process-wide
             .put("term", raft.term())
             .put("commitIndex", raft.commitIndex())
             .put("appliedIndex", raft.appliedIndex())
@@ -146,7 +146,7 @@ public record MemberFigures(
     for (Member other : view.members().list()) {
       String id = Long.toHexString(other.getID());
       long match = links.matchIndex(other.getID());
-      if (match > 0) { // a new leader has 0 for each member until that has answered
+      if (match > 0) { // a new leader has 0 for each member until it responds
         matches.put(id, match);
       }
       PeerMeter peer = peers.get(other.getID());
@@ -166,7 +166,7 @@ public record MemberFigures(
         .put("receivingSnapshot", receiving);
   }
 
-  /** The number and the sum of all durations since the start. */
+  /** Returns the count and sum of all durations since startup. */
   private static JsonObject durations(Histogram ns) {
     return new JsonObject().put("count", ns.count()).put("seconds", ns.sum() / 1e9);
   }

@@ -30,22 +30,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The routes that show all members: {@code members} with their figures, {@code members/traffic}
- * with their last minutes, and {@code members/activity} with what is slow on them.
+ * The routes that show all members: {@code members} for their statistics, {@code members/traffic}
+ * for the last few minutes of traffic, and {@code members/activity} for slow requests and lagging
+ * watches.
  *
- * <p>A member that is down or hangs must not hold up the page, nor be pestered. So only members
- * that Raft is connected with are asked, each by one inquiry at a time however many pages are open,
- * and a response waits only briefly: an answer that comes later serves the next one. Confined to
- * one client loop.
+ * <p>A member that is down or hung must neither delay the page nor be flooded with queries. Only
+ * members with a live Raft connection are queried, with one query in flight per member regardless
+ * of how many pages are open. A request waits only briefly, and a result that arrives late serves
+ * the next request. Confined to one client event loop.
  */
 final class MemberRoutes {
 
-  /** How long after the start of an inquiry a response still waits for it. */
+  /** How long a request waits for a peer query, measured from the start of the query. */
   private static final long PATIENCE_NS = TimeUnit.MILLISECONDS.toNanos(300);
 
   private static final long INQUIRY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
 
-  /** Figures that are older are not shown. */
+  /** Statistics older than this are not shown. */
   private static final long MAX_AGE_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final Console.Parts parts;
@@ -70,11 +71,14 @@ final class MemberRoutes {
     api.get("members/traffic", Need.USER, call -> askAll(call, Traffic.TOPIC, 2 * PATIENCE_NS));
   }
 
-  /** What this loop knows of the figures of one member. */
+  /** This event loop's cached statistics for one member. */
   private final class Source {
     private final long memberId;
 
-    /** Completes when the inquiry in flight is not worth waiting for any longer; else null. */
+    /**
+     * Completes when the query in flight finishes or the wait for it times out; null if none is in
+     * flight.
+     */
     private @Nullable Promise<Void> awaited;
 
     private @Nullable AsyncResult<JsonObject> latest;
@@ -104,7 +108,7 @@ final class MemberRoutes {
       return done.future();
     }
 
-    /** Returns the member's state, and its figures if that is {@code up}. */
+    /** Returns the member's state, plus its statistics if the state is {@code up}. */
     JsonObject read() {
       if (!isConnected(memberId)) {
         JsonObject down = new JsonObject().put("state", "down");
@@ -170,8 +174,8 @@ final class MemberRoutes {
   }
 
   /**
-   * Adds by how many entries a member is behind. Of one that tells nothing itself, the leader knows
-   * how much of the log it has.
+   * Adds the number of entries by which a member lags. For a member that has not reported its
+   * applied index, this falls back to the leader's match index.
    */
   private static void putLag(JsonObject row, JsonObject leader, RaftStatus here) {
     if (here.leaderId() == 0) {
@@ -206,7 +210,7 @@ final class MemberRoutes {
         .put("leaderlessSeconds", term.leaderlessNs() / 1e9);
   }
 
-  /** Returns the answer of each member that gives one, by its id. */
+  /** Returns the responses of the members that respond, keyed by member ID. */
   private Future<JsonObject> askAll(ApiCall call, String topic, long timeoutNs) {
     return parts
         .cluster()

@@ -27,20 +27,21 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of the store that one user may read, during one request on a reader thread. Scans take
- * their ranges from here, so no name and no count depends on other keys.
+ * The part of the store that one user may read, valid for one request on a reader thread. Scans get
+ * their ranges from here, so no key name or count depends on unreadable keys.
  *
- * <p>Reads are local, as serializable ranges are: a member without a quorum can still be looked at.
+ * <p>Reads are local, like serializable ranges, so a member can still be inspected without a
+ * quorum.
  */
 final class ReadableKeys {
 
-  /** How long one request may occupy a reader thread, which the reads of clients share. */
+  /** How long one request may occupy a reader thread, which it shares with client reads. */
   private static final long SLICE_NS = TimeUnit.MILLISECONDS.toNanos(150);
 
-  /** Opens the keys of callers. One for each client loop. */
+  /** Creates a {@link ReadableKeys} for each request. One instance per client event loop. */
   record Source(AccessControl access, ReaderPool readers) {
 
-    /** Runs work on a reader thread, over what the user of a call may read. */
+    /** Runs {@code work} on a reader thread, with the keys that the caller may read. */
     <T> Future<T> read(CallContext context, Function<ReadableKeys, T> work) {
       return access
           .local(context, () -> Access.need(Access.Need.USER))
@@ -96,28 +97,38 @@ final class ReadableKeys {
     return view;
   }
 
-  /** Returns the store; only what {@link #within} and {@link #contains} allow may be shown. */
+  /**
+   * Returns the unfiltered engine snapshot. Callers must expose only the keys that {@link #within}
+   * or {@link #contains} allows.
+   */
   Snapshot snapshot() {
     return snapshot;
   }
 
-  /** Whether the request has had its time, and must tell the browser where to continue. */
+  /**
+   * Returns whether the request has used up its time slice and must tell the browser where to
+   * continue.
+   */
   boolean outOfTime() {
     return clock.nowNs() - beganNs > SLICE_NS;
   }
 
-  /** Returns the newest revision, which a compaction may have moved past that of the view. */
+  /**
+   * Returns the newest readable revision. It is later than the view's if a compaction has overtaken
+   * the view.
+   */
   long newest() {
     return Math.max(view.revision(), oldest());
   }
 
-  /** Returns the oldest revision that compaction has left. */
+  /** Returns the oldest revision that has not been compacted. */
   long oldest() {
     return Math.max(1, snapshot.state().compactRevision());
   }
 
   /**
-   * Returns the revision to read at, or throws what a range would fail with.
+   * Returns the revision to read at, or throws the error that a Range at that revision would fail
+   * with.
    *
    * @param requested 0 for the newest
    */
@@ -129,7 +140,10 @@ final class ReadableKeys {
     return requested > 0 ? requested : newest();
   }
 
-  /** Returns the readable parts of a range that is not a single key, in ascending order. */
+  /**
+   * Returns the readable subranges of a range, in ascending order. The range must not be a single
+   * key.
+   */
   List<KeyRange> within(KeyRange range) {
     List<KeyRange> parts = new ArrayList<>();
     for (KeyRange readable : ranges) {
@@ -146,7 +160,7 @@ final class ReadableKeys {
     return parts;
   }
 
-  /** Returns the readable keys of a prefix from a key on, inclusive. */
+  /** Returns the readable subranges of a prefix, starting at {@code from}, inclusive. */
   List<KeyRange> within(ByteString prefix, byte[] from) {
     KeyRange all = KeyRange.ofPrefix(prefix);
     boolean later = Arrays.compareUnsigned(from, all.from()) > 0;
@@ -177,18 +191,24 @@ final class ReadableKeys {
     return union.covers(range);
   }
 
-  /** Whether a write would be allowed; pages offer only what will work. */
+  /**
+   * Returns whether the user may write the range, so that pages offer only actions that will
+   * succeed.
+   */
   boolean mayWrite(KeyRange range) {
     return Authorizer.check(view.auth(), caller, Access.writing(range)) == null;
   }
 
-  /** Whether LeaseLeases would be allowed, which needs the keys of all leases. */
+  /**
+   * Returns whether the user may call LeaseLeases, which requires read access to the keys of all
+   * leases.
+   */
   boolean mayListLeases() {
     return covers(KeyRange.ofPrefix(ByteString.EMPTY))
         || allows(Access.readingKeysOf(view.leases().ids()));
   }
 
-  /** Whether LeaseRevoke would be allowed. */
+  /** Returns whether the user may call LeaseRevoke on the lease. */
   boolean mayRevoke(long leaseId) {
     return allows(Access.writingKeysOf(leaseId));
   }

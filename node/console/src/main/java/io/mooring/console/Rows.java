@@ -5,10 +5,13 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Base64;
 
-/** The rows of a response about keys. Keys may be huge, so bytes are limited as well as rows. */
+/**
+ * The rows of a response that lists keys. Keys can be huge, so both the row count and the total key
+ * size are limited.
+ */
 final class Rows {
 
-  /** The part of a value that a list shows. */
+  /** The length of the value preview in a list. */
   private static final int PREVIEW_BYTES = 160;
 
   private static final int MAX_KEY_BYTES = 256 << 10;
@@ -21,7 +24,7 @@ final class Rows {
     this.limit = limit;
   }
 
-  /** Adds a row, and returns it for further fields. */
+  /** Adds a row, and returns it so that the caller can add more fields. */
   JsonObject add(ByteString key) {
     JsonObject row = new JsonObject().put("key", base64(key));
     rows.add(row);
@@ -41,13 +44,15 @@ final class Rows {
     return rows;
   }
 
-  /** Gives a row the size and the beginning of a value. */
+  /** Adds a value's size and preview to a row. */
   static JsonObject describe(JsonObject row, ByteString value) {
     ByteString preview = value.substring(0, Math.min(value.size(), PREVIEW_BYTES));
     return row.put("size", value.size()).put("preview", base64(preview));
   }
 
-  /** Encodes as the gateway does; Vert.x would choose the alphabet for URLs. */
+  /**
+   * Uses the standard Base64 alphabet, as the JSON gateway does. Vert.x would use the URL-safe one.
+   */
   static String base64(ByteString bytes) {
     return Base64.getEncoder().encodeToString(bytes.toByteArray());
   }

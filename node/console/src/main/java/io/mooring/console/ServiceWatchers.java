@@ -30,8 +30,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Who watches a service, on any member. A Java client that registers a service watches that one's
- * control keys on the same stream, so its stream tells which application it is. Any thread.
+ * Finds the clients that watch a service, across all members. A Java client that registers a
+ * service watches that service's overrides on the same stream, which identifies the application
+ * behind the stream. Thread-safe.
  */
 public final class ServiceWatchers {
 
@@ -44,9 +45,9 @@ public final class ServiceWatchers {
   private final List<Source> sources;
 
   /**
-   * Creates the inquiry of a member.
+   * Creates the query for a member.
    *
-   * @param hubs one for each client loop; hubs may be added later
+   * @param hubs one per client event loop; the list may grow later
    */
   public ServiceWatchers(List<WatchHub> hubs, HttpTraffic http, List<Source> sources) {
     this.http = http;
@@ -57,7 +58,10 @@ public final class ServiceWatchers {
             .toList();
   }
 
-  /** Any user may ask: the member that asks sees to what the user may know. */
+  /**
+   * Registers the peer query handler. It accepts any user, because the querying member filters the
+   * results by that user's permissions.
+   */
   public void addTo(Inquiries inquiries) {
     inquiries.answer(
         TOPIC,
@@ -125,7 +129,7 @@ public final class ServiceWatchers {
             .distinct()
             .limit(MAX_ROWS)
             .toList();
-    // Some frameworks leave out the last slash of the prefix.
+    // Some frameworks omit the prefix's trailing slash.
     boolean byName =
         stream.watched().stream()
             .anyMatch(
@@ -144,7 +148,7 @@ public final class ServiceWatchers {
         "address", address, "user", user, "services", new JsonArray(registers), "byName", byName);
   }
 
-  /** Adds the route, for those who may read the service's keys. */
+  /** Adds the route, which requires read access to the service's keys. */
   void addTo(ApiRoutes api, Console.Parts parts) {
     api.get(
         "watchers",

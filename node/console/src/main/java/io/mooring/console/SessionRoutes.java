@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.zip.CRC32;
 
 /**
- * Tells a page who its user is and which member it talks to. Pages ask this every few seconds,
- * which also shows them that the member is still there.
+ * Tells a page who is logged in and which member it is connected to. Pages poll this route every
+ * few seconds, which also serves as a liveness check of the member.
  */
 final class SessionRoutes {
 
@@ -35,7 +35,10 @@ final class SessionRoutes {
         call -> parts.access().authenticate(call.context()).map(this::session));
   }
 
-  /** Without a user this says only that one is needed, as the RPC AuthStatus does. */
+  /**
+   * If authentication is enabled, an anonymous caller learns only that fact, as with the AuthStatus
+   * RPC.
+   */
   private JsonObject session(Caller caller) {
     View view = parts.consensus().view();
     boolean authEnabled = view.auth().enabled();
@@ -80,7 +83,10 @@ final class SessionRoutes {
     return Long.toHexString(hash.getValue());
   }
 
-  /** Where the user can go on if this member is lost. Only URLs of HTTP may become links. */
+  /**
+   * Lists the other voting members' consoles, to which the user can switch if this member fails.
+   * Only HTTP and HTTPS URLs may become links.
+   */
   private JsonArray others(View view) {
     JsonArray others = new JsonArray();
     for (Member other : view.members().list()) {

@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The requests that a member has served since its start, from the counters of its metrics. The
- * charts of the console show the differences between two readings. Any thread.
+ * Reads the member's cumulative request counts from its metric counters. The console's charts plot
+ * the difference between consecutive samples. Thread-safe.
  */
 public final class Traffic {
 
@@ -47,10 +47,9 @@ public final class Traffic {
   private final HttpTraffic http;
   private final LongSupplier uptimeNs;
 
-  /** The last five minutes, the oldest first. */
+  /** Samples from the last five minutes, oldest first. */
   private final Deque<Sample> samples = new ConcurrentLinkedDeque<>();
 
-  /** Creates the reader of a member's counters. */
   public Traffic(ServiceStats services, GrpcStats calls, HttpTraffic http, LongSupplier uptimeNs) {
     this.services = services;
     this.uptimeNs = uptimeNs;
@@ -58,7 +57,9 @@ public final class Traffic {
     this.http = http;
   }
 
-  /** Keeps readings from now on, so that a chart has its last minutes when a page opens. */
+  /**
+   * Starts sampling periodically, so that charts show the last few minutes as soon as a page opens.
+   */
   public void sampleOn(Loop loop) {
     var unused =
         loop.alignedTimer(
@@ -72,7 +73,7 @@ public final class Traffic {
             });
   }
 
-  /** Returns the readings that it has kept. */
+  /** Returns the retained samples. */
   JsonObject samples() {
     long nowNs = uptimeNs.getAsLong();
     JsonArray all = new JsonArray();
@@ -89,7 +90,10 @@ public final class Traffic {
     return JsonObject.of("samples", all);
   }
 
-  /** Returns the present counts. Members pass this on to each other, so fields are only added. */
+  /**
+   * Returns the current counts. Members exchange this object, so fields may be added but never
+   * changed or removed.
+   */
   public JsonObject read() {
     List<DurationsByResult> writes = new ArrayList<>();
     services.forEachWrite(
@@ -100,7 +104,7 @@ public final class Traffic {
         });
     GrpcMethod renew =
         Check.present(EtcdApi.byPath("/etcdserverpb.Lease/LeaseKeepAlive"), "an RPC of the API");
-    // The other reads and the writes over HTTP pass the services, which count them.
+    // All other HTTP reads and writes go through the etcd services, which already count them.
     List<DurationsByResult> reads = new ArrayList<>(http.durations(HttpTraffic.Type.LIST));
     reads.addAll(List.of(services.rangeRequests(), services.readOnlyTxns()));
     long heartbeats = http.count(reply -> reply.kind().type() == HttpTraffic.Type.RENEWAL);
@@ -111,14 +115,20 @@ public final class Traffic {
         .put("failed", calls.failedCalls() + http.failures());
   }
 
-  /** Returns the watchers over HTTP that follow the catalogue, and so are unknown to the store. */
+  /**
+   * Returns the number of HTTP watchers that follow the catalog, which the store's watcher count
+   * does not include.
+   */
   long catalogueWatchers() {
     return http.watchers()
         .filter(watcher -> watcher.kind().type() == HttpTraffic.Type.LIST)
         .count();
   }
 
-  /** Adds histograms with equal buckets; the last bucket has no bound. */
+  /**
+   * Sums the histograms of successful requests, which all have the same buckets. The last bucket
+   * has no upper bound.
+   */
   private static JsonObject succeeded(List<DurationsByResult> all) {
     long[] boundsNs = all.get(0).succeeded().upperBounds();
     long[] counts = new long[boundsNs.length + 1];
