@@ -14,14 +14,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Admits registrations against the {@link Shares} of their namespaces before they are stored. It
- * also counts those of this member that the catalogue does not have yet. Any thread.
+ * Checks registrations against their namespace's {@link Shares share} of catalog memory before they
+ * are stored. It also accounts for this member's in-flight registrations, which have not reached
+ * the catalog yet. Thread-safe.
  */
 public final class Admissions {
 
   private static final Logger LOG = LoggerFactory.getLogger(Admissions.class);
 
-  /** Memory that is granted to a registration. */
+  /** Memory reserved for one registration. */
   public record Grant(Namespace namespace, long bytes) {}
 
   private final Supplier<CatalogueView> catalogue;
@@ -34,10 +35,10 @@ public final class Admissions {
   }
 
   /**
-   * Admits the growth of a service. The caller releases the grant when the catalogue has the write,
-   * or when that has failed.
+   * Reserves memory for a new or larger instance. The caller must release the grant once the write
+   * has reached the catalog or has failed.
    *
-   * @throws EtcdException with {@link Code#RESOURCE_EXHAUSTED}
+   * @throws EtcdException with {@link Code#RESOURCE_EXHAUSTED} if the namespace's share is used up
    */
   public Grant admit(ServiceName service, long instanceBytes) {
     Grant grant = tryAdmit(service, instanceBytes);
@@ -87,7 +88,7 @@ public final class Admissions {
         grant.namespace, (namespace, bytes) -> bytes == grant.bytes ? null : bytes - grant.bytes);
   }
 
-  /** Returns the number of refused registrations, for metrics. */
+  /** Returns the number of rejected registrations, for metrics. */
   public long refusals() {
     return refusals.get();
   }

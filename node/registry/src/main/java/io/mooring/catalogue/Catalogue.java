@@ -34,51 +34,59 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the registry prefixes of this member's store. It needs no leader: without a quorum it
- * keeps what the member has applied.
+ * Builds the service catalog by following the registry prefixes in this member's store. It needs no
+ * leader: without a quorum, it continues to reflect what the member has applied.
  *
  * <pre>
- *   apply thread                        catalogue thread                     any thread
- *   has the key a prefix? ──► queue ──► decode, edit the index, publish ──►  view()
+ *  apply thread                        catalog thread                       any thread
+ *  registry prefix? ───────► queue ──► decode, edit the index, publish ──►  view()
  * </pre>
  *
- * <p>The apply thread only compares prefixes. Writes elsewhere allocate nothing and wake nobody,
- * and the catalogue's thread exists only while there is work. Where events are missing (the queue
- * was full, a snapshot was installed, a large delete did not list its keys) a {@link Reload} reads
- * the keys instead, while readers keep the last view.
+ * <p>The apply thread only compares prefixes. Writes to other keys cause no allocation and no
+ * wakeup, and the catalog thread exists only while there is work. When events are missing (the
+ * queue was full, a Raft snapshot was installed, or a large delete did not list its keys), a {@link
+ * Reload} reads the keys instead. Readers see the last published view in the meantime.
  */
 public final class Catalogue implements CatalogueReader, EventSink, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Catalogue.class);
 
-  /** A view is published at least after this many revisions, however many more are waiting. */
+  /**
+   * The maximum number of revisions to process before publishing a view, even if more are queued.
+   */
   private static final int REVISIONS_PER_TURN = 1_000;
 
   private static final long IDLE_SECONDS = 10;
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
   private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** An incomplete catalogue spends at most 1/20 of the time on looking for what fits again. */
+  /**
+   * An incomplete catalog spends at most 1/20 of its time looking for omitted instances that now
+   * fit.
+   */
   private static final int REFILL_PAUSE_FACTOR = 20;
 
-  /** A reload sorts keys in this part of the limit, which it takes on top for that time. */
+  /**
+   * A reload may temporarily use 1/16 of the memory limit, in addition to the limit, to sort keys.
+   */
   private static final int SORTING_PART = 16;
 
   /**
-   * What an operator decides.
+   * The catalog's configuration.
    *
-   * @param sources with distinct prefixes
-   * @param maxBytes limit of the heap
-   * @param orphanRetentionNs how long a control key outlasts its instance; 0 for ever
+   * @param sources the layouts to follow, with distinct prefixes
+   * @param maxBytes the limit on the catalog's heap usage
+   * @param orphanRetentionNs how long an override is kept after its instance is gone; 0 keeps it
+   *     forever
    */
   public record Settings(List<Source> sources, long maxBytes, long orphanRetentionNs) {}
 
   private sealed interface Work {}
 
-  /** The followed keys of one revision. */
+  /** The events of one revision that affect followed keys. */
   private record Events(long revision, List<ChangeEvent> events, long bytes) implements Work {}
 
-  /** A reader that waits for everything before it in the queue. */
+  /** A caller of {@link #current}, which waits until all earlier work in the queue is done. */
   private record Waiter(Promise<CatalogueView> promise) implements Work {}
 
   private final List<Source> configured;
@@ -95,14 +103,14 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
 
   private final AtomicBoolean reloadWanted = new AtomicBoolean();
 
-  /** Whether a turn is waiting or running. */
+  /** Whether {@link #turn} is scheduled or running. */
   private final AtomicBoolean busy = new AtomicBoolean();
 
   private final AtomicLong reloads = new AtomicLong();
   private volatile CatalogueView view = CatalogueView.NOT_LOADED;
   private final Admissions admissions = new Admissions(this::view);
 
-  // Confined to the catalogue's thread.
+  // Confined to the catalog thread.
   private final CatalogueIndex index;
   private long revision;
   private long reloadNs;
@@ -111,10 +119,11 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       new CoalescingTask(this::afterRefillPause, this::refillSoon);
 
   /**
-   * Creates a catalogue that does nothing until it is {@link #start started}.
+   * Creates a catalog that is idle until it is {@link #start started}.
    *
-   * @param store the newest view of this member; a view is published before its events are offered
-   * @param unixMs the time of changes
+   * @param store supplies this member's latest view, which is always published before its events
+   *     are offered
+   * @param unixMs the clock used to timestamp changes
    */
   public Catalogue(
       Settings settings,
@@ -146,12 +155,12 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   }
 
   /**
-   * Begins to follow the store, and returns before it has been read.
+   * Starts following the store. Returns without waiting for the initial load.
    *
-   * @param subscribe adds a receiver of the apply thread's events
+   * @param subscribe registers a sink for the apply thread's events
    */
   public void start(Consumer<EventSink> subscribe) {
-    // Wanted first, so that no turn publishes a view of the first events alone.
+    // Request the load before subscribing, so that no view is built from the first events alone.
     reloadWanted.set(true);
     subscribe.accept(this);
     wake();
@@ -163,12 +172,12 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   }
 
   /**
-   * Returns a view with every write that this member has applied before this call. Any thread.
+   * Returns a view that includes every write that this member applied before the call. Thread-safe.
    *
-   * @param caller the future completes there, or at once
+   * @param caller the event loop on which the future completes, unless it is already complete
    */
   public Future<CatalogueView> current(Loop caller) {
-    // In this order: work leaves the queue only while a turn runs.
+    // The order of these checks matters: work is dequeued only while busy is set.
     if (queue.isEmpty() && !reloadWanted.get() && !busy.get()) {
       return Future.succeededFuture(view);
     }
@@ -183,12 +192,12 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     listeners.add(listener);
   }
 
-  /** Returns the instances whose keys may have to be rewritten. Any thread. */
+  /** Returns the queue of instances whose keys may need to be rewritten. Thread-safe. */
   public ReconcileQueue reconcileQueue() {
     return index.reconcileQueue();
   }
 
-  /** Returns what admits registrations. Any thread. */
+  /** Returns the admission control for registrations. Thread-safe. */
   public Admissions admissions() {
     return admissions;
   }
@@ -198,22 +207,22 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     return orphanRetentionNs;
   }
 
-  /** Returns the time on the clock of its changes. Any thread. */
+  /** Returns the current time on the clock that timestamps changes. Thread-safe. */
   public long unixMs() {
     return unixMs.getAsLong();
   }
 
-  /** Returns the prefixes that it follows. */
+  /** Returns the configured layouts and their prefixes. */
   public List<Source> sources() {
     return configured;
   }
 
-  /** Returns the limit of its heap in bytes. */
+  /** Returns the limit on the catalog's heap usage. */
   public long maxBytes() {
     return maxBytes;
   }
 
-  /** Returns how often it has read all followed keys. Any thread. */
+  /** Returns the number of full reloads, including the initial load. Thread-safe. */
   public long reloads() {
     return reloads.get();
   }
@@ -229,7 +238,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
         reloadSoon();
       }
     } else if (batch.fromRevision() + revisions.size() < batch.view().revision()) {
-      reloadSoon(); // a snapshot was installed
+      reloadSoon(); // a Raft snapshot was installed
     } else {
       for (int i = 0; i < revisions.size(); i++) {
         offer(revisions.get(i));
@@ -285,10 +294,10 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     }
   }
 
-  // On the catalogue's thread.
+  // On the catalog thread.
 
   private void turn() {
-    // Taken before the wish for a reload is read, so that the reload covers any gap among them.
+    // Dequeue before reading reloadWanted, so that the reload covers any gap in these events.
     List<Work> taken = new ArrayList<>();
     for (Work next; taken.size() < REVISIONS_PER_TURN && (next = queue.poll()) != null; ) {
       taken.add(next);
@@ -329,7 +338,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     if (refilling) {
       timed(Reload::refill);
     } else if (changed && index.isIncomplete()) {
-      nextRefill.schedule(); // there may be memory again, or what was left out may be gone
+      nextRefill.schedule(); // memory may be free again, or the omitted keys may be gone
     }
     if ((changed || refilling) && !thread.isShutdown()) {
       publish();
@@ -339,7 +348,10 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     }
   }
 
-  /** The end of a TTL check's key is an event, which a reload does not see. */
+  /**
+   * Queues the instances whose TTL checks have expired. An expiry is normally detected from the
+   * delete event of the check's key, which a reload does not see.
+   */
   private void findLapsedChecks() {
     View stored = store.get();
     for (Service service : view.servicesAndNodes()) {
@@ -401,9 +413,12 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     listeners.forEach(Runnable::run);
   }
 
-  /** The member can serve without its catalogue, so no failure here ends it. */
+  /**
+   * Schedules a reload after a failure. The member can serve without its catalog, so no failure
+   * here is fatal.
+   */
   private void retry(List<Work> taken, Throwable cause) {
-    // The engine is closed under a reload when the member installs a snapshot.
+    // Installing a Raft snapshot closes the engine, even in the middle of a reload.
     boolean replaced =
         cause instanceof EngineException fault && fault.kind() == EngineException.Kind.CLOSED;
     if (!replaced) {
@@ -414,7 +429,9 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     schedule(this::turn, replaced ? RETRY_NS / 50 : RETRY_NS);
   }
 
-  /** Ends its thread, and waits until that reads the engine no more. Blocks. */
+  /**
+   * Stops the catalog thread, and blocks until it no longer reads the engine or the wait times out.
+   */
   @Override
   public void close() {
     thread.shutdown();

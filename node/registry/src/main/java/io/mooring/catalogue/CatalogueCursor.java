@@ -8,31 +8,32 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A follower's place in the catalogue's {@link History}. It holds no change, so a follower that
- * lags costs no memory.
+ * A consumer's position in the catalog's {@link History}. The cursor buffers no changes, so a
+ * lagging consumer costs no memory.
  *
- * <p>A follower gets every change after its place, once and in order. Where that is not possible,
- * because it has no place yet or the history no longer reaches back to it, it gets one {@link
- * Follower#reset reset} with the whole state instead. Changes that a reload finds are changes like
- * others, so a follower misses at most a state that came and went meanwhile.
+ * <p>The consumer, a {@link Follower}, receives every change after its position, exactly once and
+ * in order. If the cursor has no position yet, or the history no longer reaches back to it, the
+ * consumer instead receives one {@link Follower#reset reset} with the full state. Differences found
+ * by a reload are delivered as ordinary changes, so a consumer can miss only a state that came and
+ * went in the meantime.
  *
- * <p>The follower decides when to {@link #deliver catch up}: when it is asked something, or when it
- * is {@linkplain #onChange woken}. Confined to the follower's thread.
+ * <p>The consumer decides when to {@link #deliver catch up}: on demand, or when it is {@linkplain
+ * #onChange notified}. Confined to the consumer's thread.
  */
 public final class CatalogueCursor {
 
   private static final long NO_PLACE = -1;
 
-  /** Keeps something that is derived from the catalogue. */
+  /** A consumer that maintains state derived from the catalog. */
   public interface Follower {
 
-    /** Replaces all that it knows with a view. Later changes are those after that view. */
+    /** Rebuilds all derived state from a view. Subsequent changes are those after that view. */
     void reset(CatalogueView view);
 
     /** Applies the next change. */
     void changed(Change change);
 
-    /** Returns true to get the remaining changes in a later delivery. */
+    /** Returns true to defer the remaining changes to a later delivery. */
     default boolean isFull() {
       return false;
     }
@@ -41,12 +42,12 @@ public final class CatalogueCursor {
   private final CatalogueReader catalogue;
   private final Function<CatalogueView, History> historyOf;
 
-  /** The number of the next change in the history. */
+  /** The sequence number of the next change to deliver. */
   private long next = NO_PLACE;
 
   private volatile boolean paused;
 
-  /** Creates a cursor without a place, whose first delivery is a reset. */
+  /** Creates an unpositioned cursor, whose first delivery is a reset. */
   public CatalogueCursor(CatalogueReader catalogue) {
     this(catalogue, CatalogueView::history);
   }
@@ -56,21 +57,24 @@ public final class CatalogueCursor {
     this.historyOf = historyOf;
   }
 
-  /** Returns a new cursor without a place, which follows the {@link Nodes} and no instance. */
+  /** Returns a new unpositioned cursor that follows {@link Nodes} instead of instances. */
   public CatalogueCursor ofNodes() {
     return new CatalogueCursor(catalogue, view -> view.nodes().history());
   }
 
   // Catching up.
 
-  /** Delivers what is new in the catalogue's newest view, and returns that view. */
+  /** Delivers the pending changes in the catalog's latest view, and returns that view. */
   public CatalogueView deliver(Follower follower) {
     CatalogueView view = catalogue.view();
     deliver(view, follower);
     return view;
   }
 
-  /** Delivers what is new in a view: nothing if it is not loaded, or older than the place. */
+  /**
+   * Delivers the pending changes in a view. Does nothing if the view is not loaded or is behind the
+   * cursor.
+   */
   public void deliver(CatalogueView view, Follower follower) {
     if (!view.loaded()) {
       return;
@@ -81,13 +85,13 @@ public final class CatalogueCursor {
       follower.reset(view);
       return;
     }
-    // The follower may rewind the cursor, or move it, while it applies a change.
+    // The consumer may rewind or move the cursor while it applies a change.
     while (next >= history.start() && next < history.end() && !follower.isFull()) {
       follower.changed(history.get(next++));
     }
   }
 
-  /** Returns whether a view has nothing left to deliver. */
+  /** Returns whether all changes in a view have been delivered. */
   public boolean isAt(CatalogueView view) {
     return !view.loaded() || next >= historyOf.apply(view).end();
   }
@@ -100,7 +104,7 @@ public final class CatalogueCursor {
   /**
    * Moves to the first change after a revision.
    *
-   * @return false, and does not move, if the view may lack a change after that revision
+   * @return false, without moving, if the view may be missing changes after that revision
    */
   public boolean seekAfter(CatalogueView view, long revision) {
     if (revision < historyOf.apply(view).completeAfter()) {
@@ -110,58 +114,66 @@ public final class CatalogueCursor {
     return true;
   }
 
-  /** Returns the number of its next change in the history; negative without a place. */
+  /**
+   * Returns the sequence number of the next change, or a negative number if the cursor is
+   * unpositioned.
+   */
   long position() {
     return next;
   }
 
-  /** Skips the changes before a {@link #position}, unless it is past them. */
+  /** Moves forward to a {@link #position}. Does nothing if the cursor is already past it. */
   void advanceTo(long position) {
     next = Math.max(next, position);
   }
 
-  /** Gives up its place, so that the next delivery is a reset. */
+  /** Discards the position, so that the next delivery is a reset. */
   public void rewind() {
     next = NO_PLACE;
   }
 
-  // Waking up.
+  // Notifications.
 
   /**
-   * Runs a task on a loop after each new view, for as long as the catalogue lives. Views that
-   * appear before the task has begun share one run.
+   * Runs a task on an event loop after each new view, for the lifetime of the catalog. Views that
+   * are published before the task starts are coalesced into one run.
    *
-   * @param gatherNs delays each run, so that more views share it; 0 for none
+   * @param gatherNs how long to delay each run in order to coalesce more views; 0 for no delay
    */
   public void onChange(Loop loop, long gatherNs, Runnable task) {
     catalogue.addListener(new WakeUp(loop, gatherNs, null, task));
   }
 
   /**
-   * Like {@link #onChange}, without a delay, but only for some changes and for a reset.
+   * Like {@link #onChange} with no delay, but runs the task only for relevant changes and for
+   * resets.
    *
-   * @param relevant runs on the catalogue's thread, so that other changes do not wake the loop
+   * @param relevant evaluated on the catalog thread, so that other changes don't wake the event
+   *     loop
    */
   public void onRelevantChange(Loop loop, Predicate<Change> relevant, Runnable task) {
     catalogue.addListener(new WakeUp(loop, 0, relevant, task));
   }
 
-  /** Stops the wake-ups, while the follower has no use for changes. */
+  /** Suspends notifications, for a consumer that currently does not need changes. */
   public void pause() {
     paused = true;
   }
 
-  /** Resumes the wake-ups. None is made up for, so the follower reads the view after this call. */
+  /**
+   * Resumes notifications. Missed ones are not replayed, so the consumer must read the view after
+   * this call.
+   */
   public void resume() {
     paused = false;
   }
 
-  /** Listens on the catalogue's thread. */
+  /** The catalog listener that schedules the consumer's task. Runs on the catalog thread. */
   private final class WakeUp implements Runnable, Follower {
     private final @Nullable Predicate<Change> relevant;
     private final CoalescingTask task;
 
-    /** The changes that {@link #relevant} has seen. */
+    /** Tracks which changes have already been tested against {@link #relevant}. */
     private final CatalogueCursor examined = new CatalogueCursor(catalogue, historyOf);
 
     private boolean foundRelevant;

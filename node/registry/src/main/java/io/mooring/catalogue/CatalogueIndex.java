@@ -20,16 +20,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns puts and deletes into {@link CatalogueView}s. One thread at a time uses it.
+ * Turns puts and deletes into {@link CatalogueView}s. Not thread-safe.
  *
- * <p>Each kind of content has its own part of the memory, so that neither junk under a prefix nor
- * old control keys can displace an instance:
+ * <p>Each kind of content has its own fraction of the memory limit, so that neither undecodable
+ * keys nor orphaned overrides can displace an instance:
  *
  * <pre>
- *   instances with their control keys, see {@link Shares}   pool 23/32, reserve 4/32
- *   history                                                 2/32
- *   orphaned control keys, skipped keys                     1/32 each
- *   departures, and the history of nodes                    1/32 together
+ *  instances and their overrides, see {@link Shares}   pool 23/32, reserve 4/32
+ *  change history                                      2/32
+ *  orphaned overrides, skipped keys                    1/32 each
+ *  vanished services and node history                  1/32 together
  * </pre>
  */
 public final class CatalogueIndex {
@@ -50,7 +50,7 @@ public final class CatalogueIndex {
   private long instanceCount;
   private long nodesRevision;
 
-  /** Creates an empty index whose changes have no time, and which has no store to ask. */
+  /** Creates an empty index that has no backing store and does not timestamp its changes. */
   public CatalogueIndex(List<Source> sources, long maxBytes) {
     this(new Sources(sources), maxBytes, () -> 0, key -> null);
   }
@@ -58,7 +58,7 @@ public final class CatalogueIndex {
   /**
    * Creates an empty index.
    *
-   * @param store finds the newest version of a control key that was evicted, with its payload
+   * @param store looks up the latest version of an evicted override key, including its payload
    */
   CatalogueIndex(
       Sources sources,
@@ -77,15 +77,16 @@ public final class CatalogueIndex {
     this.nodeHistory = new History.Writer(part / 4);
   }
 
-  /** Records a put. The key is frozen from now on. */
+  /** Applies a put. The caller must not modify {@code key} afterward. */
   public void put(byte[] key, byte[] value, long leaseId, long revision) {
     put(key, value, leaseId, revision, revision);
   }
 
   /**
-   * Records what a key holds.
+   * Applies a put, possibly of an older version.
    *
-   * @param revision that of the resulting change; no lower than that of the change before
+   * @param revision the revision to report for the resulting change; must not be lower than that of
+   *     the previous change
    */
   public void put(byte[] key, byte[] value, long leaseId, long modRevision, long revision) {
     Source source = sources.of(key);
@@ -116,7 +117,7 @@ public final class CatalogueIndex {
       skipped.remove(key);
     } catch (MalformedException e) {
       delete(key, revision);
-      // Beyond their share, skipped keys are not listed. No instance is missing because of that.
+      // Skipped keys that exceed their memory limit are not listed. This never affects instances.
       boolean unused = skipped.put(key, new Skipped(source, modRevision, e.reason()));
     }
   }
@@ -127,7 +128,6 @@ public final class CatalogueIndex {
     }
   }
 
-  /** Records a delete. */
   public void delete(byte[] key, long revision) {
     Source source = sources.of(key);
     if (source == null) {
@@ -163,7 +163,7 @@ public final class CatalogueIndex {
     }
   }
 
-  /** Returns whether a version of a key is decoded already, or need not be. */
+  /** Returns whether this version of a key has already been decoded, or needs no decoding. */
   boolean has(byte[] key, long modRevision) {
     Source source = sources.of(key);
     if (source == null || source.equals(Source.ALIVE)) {
@@ -178,7 +178,7 @@ public final class CatalogueIndex {
         || (entry != null && entry.modRevision() == modRevision);
   }
 
-  /** Returns whether a key may hold an instance, and it has none for that key. */
+  /** Returns whether a key could contain an instance, but the index has no instance for it. */
   boolean lacksInstance(byte[] key) {
     Source source = sources.of(key);
     if (source == null || source.equals(Source.ALIVE) || source.equals(Source.CONTROL)) {
@@ -193,7 +193,7 @@ public final class CatalogueIndex {
     keys().forEach(key -> delete(key, revision));
   }
 
-  /** Returns all keys that it has, also those that are not published yet. */
+  /** Returns all indexed keys, including those that are not published yet. */
   List<byte[]> keys() {
     List<byte[]> keys = new ArrayList<>();
     for (Service service : published.servicesAndNodes()) {
@@ -213,7 +213,7 @@ public final class CatalogueIndex {
     }
   }
 
-  /** Returns whether a key was left out for lack of memory. */
+  /** Returns whether any instance was omitted for lack of memory. */
   boolean isIncomplete() {
     return !shares.incomplete().isEmpty();
   }
@@ -251,7 +251,7 @@ public final class CatalogueIndex {
     Instance after = next == null ? null : next.with(controlOf(service, next));
     if (after != null && !fits(service, before, after)) {
       shares.markIncomplete(service.namespace());
-      after = null; // its earlier address would be wrong
+      after = null; // drop the old version too: its address would be stale
     }
     replace(service, before, after, revision);
 
@@ -270,7 +270,7 @@ public final class CatalogueIndex {
     if (shares.fits(service.namespace(), bytes, Shares.Growth.ARRIVAL)) {
       return true;
     }
-    // A move between serving and standby puts the new key before it deletes the old one.
+    // A move between the serving and standby keys puts the new key before it deletes the old one.
     boolean isListed = before != null || !withId(new InstanceName(service, after.id())).isEmpty();
     return isListed && shares.fits(service.namespace(), bytes, Shares.Growth.CHANGE);
   }
@@ -284,7 +284,8 @@ public final class CatalogueIndex {
     if (held != null || !controls.evictedIn().contains(service.namespace())) {
       return held;
     }
-    // It may be newer than the events so far; those that follow lead to the same value.
+    // The stored version may be ahead of the events applied so far. Later events converge on the
+    // same value.
     Version stored = store.apply(key);
     if (stored == null) {
       return null;
@@ -299,7 +300,10 @@ public final class CatalogueIndex {
     }
   }
 
-  /** A drain or a weight always applies, even beyond the share of its namespace. */
+  /**
+   * Sets or removes an override. Its drain and weight always apply, even if the namespace's share
+   * is used up.
+   */
   private void setControl(ServiceName service, byte[] key, @Nullable Control next, long revision) {
     InstanceName name = new InstanceName(service, KeyNames.lastSegment(key));
     List<Instance> instances = withId(name);
@@ -347,7 +351,7 @@ public final class CatalogueIndex {
     if (service.ofNodes()) {
       nodesRevision = revision;
     }
-    // What the first reading finds has not just arrived.
+    // Instances found by the initial load are not arrivals.
     if (published.loaded()) {
       Change change = new Change(editor.name(), before, after, revision, unixMs.getAsLong());
       if (service.ofNodes()) {
@@ -376,8 +380,8 @@ public final class CatalogueIndex {
   }
 
   /**
-   * Records that all keys are about to be put again, as they are at a revision. What was left out
-   * gets another chance, and what came and went before that revision stays unknown.
+   * Prepares for all keys to be put again as of a revision. Omitted instances get another chance to
+   * fit, and the history is marked as incomplete up to that revision.
    */
   void beginReload(long revision) {
     shares.beginRefill();
@@ -386,7 +390,7 @@ public final class CatalogueIndex {
     nodeHistory.missedUpTo(revision);
   }
 
-  /** Returns the state after all puts and deletes so far. */
+  /** Returns an immutable view of all puts and deletes so far. */
   public CatalogueView publish(long revision) {
     TreeEditor<Service> services = published.services().edit();
     TreeEditor<Service> nodes = published.nodes().services().edit();

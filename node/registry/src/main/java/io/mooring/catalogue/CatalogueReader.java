@@ -1,14 +1,14 @@
 package io.mooring.catalogue;
 
-/** What a protocol such as DNS needs of the catalogue. Any thread; nothing blocks. */
+/** Read-only access to the catalog, for consumers such as DNS. Thread-safe and non-blocking. */
 public interface CatalogueReader {
 
-  /** Returns the newest state. */
+  /** Returns the latest view. */
   CatalogueView view();
 
   /**
-   * Adds a listener that runs after each new {@link #view}. It runs on the catalogue's thread, and
-   * must return at once.
+   * Adds a listener that runs after each new {@link #view} is published. It runs on the catalog
+   * thread and must return immediately.
    */
   void addListener(Runnable listener);
 }

@@ -14,25 +14,26 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable state of the catalogue. Consecutive views share all that has not changed: a {@link
- * Service} is a new object only if one of its instances has changed.
+ * An immutable state of the catalog. Consecutive views share everything that has not changed: a
+ * {@link Service} is a new object only if one of its instances has changed.
  *
- * @param loaded false until the store has been read for the first time; nothing is known before
- * @param revision store revision of the newest change that it contains
- * @param services of all namespaces, by {@link ServiceName#key}; each has at least one instance
- * @param spellings the names of the services that have a capital letter, by {@link
+ * @param loaded false until the initial load has finished; nothing is known before then
+ * @param revision the store revision of the latest change in this view
+ * @param services the services of all namespaces, by {@link ServiceName#key}; each has at least one
+ *     instance
+ * @param spellings the service names that contain an uppercase letter, by {@link
  *     ServiceName#spellingKey}
- * @param vanished for the services that lost their last instance most lately, its departure; by the
- *     same keys
- * @param controls the operators' control keys, by key: all that have an instance, and the newest
- *     others
- * @param evictedControlsIn the namespaces in which the store may have further control keys
- * @param skipped the keys whose values do not decode, by key
- * @param history the latest changes of instances
- * @param nodes no other component has them, except in its count of memory
- * @param instanceCount instances of all services, of any status
- * @param bytes estimate of the heap that it takes
- * @param shares the memory that namespaces may still take
+ * @param vanished the final departure from each service that recently lost its last instance, by
+ *     {@link ServiceName#key}
+ * @param controls the overrides, by store key: all that have an instance, plus the newest orphaned
+ *     ones
+ * @param evictedControlsIn the namespaces in which the store may contain additional overrides
+ * @param skipped the keys that could not be decoded, by store key
+ * @param history recent instance changes
+ * @param nodes the nodes, which are excluded from all other components except for memory accounting
+ * @param instanceCount the number of instances in all services, in any status
+ * @param bytes the estimated heap usage
+ * @param shares the memory that is still available to namespaces
  */
 public record CatalogueView(
     boolean loaded,
@@ -49,7 +50,7 @@ public record CatalogueView(
     long bytes,
     Shares.Snapshot shares) {
 
-  /** The state before the store has been read. */
+  /** The view before the initial load. */
   public static final CatalogueView NOT_LOADED =
       new CatalogueView(
           false,
@@ -66,17 +67,20 @@ public record CatalogueView(
           0,
           Shares.Snapshot.UNLIMITED);
 
-  /** Returns whether any namespace {@link #isIncomplete}. */
+  /** Returns whether any namespace {@linkplain #isIncomplete is incomplete}. */
   public boolean incomplete() {
     return !shares.incomplete().isEmpty();
   }
 
-  /** Returns whether instances of a namespace are left out, since they exceed its share. */
+  /**
+   * Returns whether some of a namespace's instances are omitted because they exceed its memory
+   * share.
+   */
   public boolean isIncomplete(Namespace namespace) {
     return shares.incomplete().contains(namespace);
   }
 
-  /** Returns the namespaces that have control keys. */
+  /** Returns the namespaces that have overrides. */
   public Set<Namespace> namespacesWithControls() {
     Set<Namespace> namespaces = new HashSet<>(evictedControlsIn.named());
     TreeValues.of(controls::cursor)
@@ -84,7 +88,7 @@ public record CatalogueView(
     return namespaces;
   }
 
-  /** Returns the services whose names differ at most in case from a name, in their order. */
+  /** Returns the services whose names equal {@code name} ignoring case, sorted by name. */
   public List<Service> servicesInAnyCase(ServiceName name) {
     List<Service> found = new ArrayList<>(1);
     KeyRange keys = name.spellingKeys();
@@ -108,12 +112,12 @@ public record CatalogueView(
     return (name.ofNodes() ? nodes.services() : services).get(name.key());
   }
 
-  /** Returns the services of all namespaces; those of one stand together. */
+  /** Returns the services of all namespaces, grouped by namespace. */
   public Iterable<Service> allServices() {
     return TreeValues.of(services::cursor);
   }
 
-  /** Returns all that may have checks: the services, and then the nodes. */
+  /** Returns everything that can have health checks: the services, followed by the nodes. */
   public List<Service> servicesAndNodes() {
     List<Service> all = new ArrayList<>();
     allServices().forEach(all::add);
@@ -121,18 +125,18 @@ public record CatalogueView(
     return all;
   }
 
-  /** Returns the services of a namespace, in the order of their names. */
+  /** Returns the services of a namespace, sorted by name. */
   public Iterable<Service> servicesOf(Namespace namespace) {
     return TreeValues.of(() -> servicesIn(namespace));
   }
 
-  /** Like {@link #servicesOf}, for a reader that pages by the keys of the tree. */
+  /** Like {@link #servicesOf}, but returns a cursor, for callers that paginate by tree key. */
   public TreeCursor<Service> servicesIn(Namespace namespace) {
     KeyRange names = ServiceName.keysOf(namespace);
     return services.cursor(names.from(), names.to());
   }
 
-  /** Returns the instance in the Java client's layout with a name, or null. */
+  /** Returns the instance stored under the name's serving key or standby key, or null. */
   public @Nullable Instance instance(InstanceName name) {
     Service service = service(name.service());
     if (service == null) {

@@ -4,11 +4,11 @@ import io.mooring.base.Check;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An instance has arrived, changed or left.
+ * The arrival, modification or departure of an instance.
  *
- * @param before null if it has arrived
- * @param after null if it has left
- * @param unixMs when this member saw the change
+ * @param before null for an arrival
+ * @param after null for a departure
+ * @param unixMs when this member observed the change
  */
 public record Change(
     ServiceName service,
@@ -17,12 +17,12 @@ public record Change(
     long revision,
     long unixMs) {
 
-  /** Returns the instance as it is, or as it last was. */
+  /** Returns the instance's new state, or its last state for a departure. */
   public Instance instance() {
     return after != null ? after : Check.present(before, "a change without an instance");
   }
 
-  /** Estimates the heap that it keeps. */
+  /** Estimates the retained heap size. */
   public int sizeBytes() {
     return 128
         + (before == null ? 0 : before.sizeBytes())

@@ -1,12 +1,12 @@
 package io.mooring.catalogue;
 
 /**
- * What an operator wants of an instance: the content of its control key.
+ * An operator's override for an instance, decoded from its override key.
  *
  * @param weight replaces the registered weight; 0 for none
- * @param by who has drained it; may be empty
- * @param reason why; may be empty
- * @param time when, in RFC 3339; may be empty
+ * @param by who drained the instance; may be empty
+ * @param reason why it was drained; may be empty
+ * @param time when it was drained, in RFC 3339 format; may be empty
  */
 public record Control(
     ServiceName service,
@@ -18,25 +18,28 @@ public record Control(
     String time,
     long modRevision) {
 
-  /** The heap of this object, its name, the headers of its texts and its places in the tables. */
+  /** The heap size of this object, its name, its string headers and its table entries. */
   private static final int FIXED_BYTES = 400;
 
-  /** Returns the instance to which it applies. */
+  /** Returns the name of the instance that the override applies to. */
   public InstanceName name() {
     return new InstanceName(service, id);
   }
 
-  /** Returns its key in the store. */
+  /** Returns the override's key in the store. */
   public String key() {
     return name().controlKey();
   }
 
-  /** Returns what has an effect, for a namespace that has no memory for the explanation. */
+  /**
+   * Returns a copy without {@code by}, {@code reason} and {@code time}, for a namespace that has no
+   * memory left for them.
+   */
   Control withoutTexts() {
     return new Control(service, id, drain, weight, "", "", "", modRevision);
   }
 
-  /** Estimates its heap. The name and the id are also in its key. */
+  /** Estimates the heap size. The service name and ID are counted again as part of the key. */
   public int sizeBytes() {
     int nameChars = service.name().length() + id.length();
     return FIXED_BYTES + 3 * nameChars + 2 * (by.length() + reason.length() + time.length());

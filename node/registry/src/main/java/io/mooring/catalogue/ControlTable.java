@@ -10,17 +10,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The control keys that the catalogue holds. One that applies to an instance is always here, and
- * counts in the share of its namespace. The others, the orphans, have a limit of their own, beyond
- * which the oldest are evicted. An evicted key stays in the store, and is read from there if its
- * instance returns. For one thread.
+ * The overrides that the catalog keeps in memory. An override that applies to an instance is always
+ * present, and counts toward its namespace's share. Orphaned overrides have a separate limit,
+ * beyond which the oldest are evicted. An evicted override remains in the store, and is read from
+ * there if its instance returns. Not thread-safe.
  */
 final class ControlTable {
 
   private final long maxOrphanBytes;
   private final TreeEditor<Control> byKey = PersistentTree.<Control>empty().edit();
 
-  /** The size of each orphan, the oldest first. */
+  /** The size of each orphaned override, oldest first. */
   private final Map<InstanceName, Integer> orphans = new LinkedHashMap<>();
 
   private long orphanBytes;
@@ -30,7 +30,7 @@ final class ControlTable {
     this.maxOrphanBytes = maxOrphanBytes;
   }
 
-  /** Returns whether no instance can have a control key. */
+  /** Returns whether there are no overrides at all, including evicted ones. */
   boolean isEmpty() {
     return byKey.size() == 0 && evictedIn.isEmpty();
   }
@@ -43,7 +43,7 @@ final class ControlTable {
     return byKey;
   }
 
-  /** Adds or replaces a control key. */
+  /** Adds or replaces an override, and evicts the oldest orphans if they exceed their limit. */
   void put(Control control, boolean orphaned) {
     InstanceName name = control.name();
     removeOrphan(name);
@@ -73,12 +73,12 @@ final class ControlTable {
     return name.controlKey().getBytes(UTF_8);
   }
 
-  /** Returns the namespaces in which the store may have control keys that are not here. */
+  /** Returns the namespaces in which the store may contain overrides that are not in this table. */
   NamespaceSet evictedIn() {
     return evictedIn;
   }
 
-  /** Forgets the evictions, before all control keys are put again. */
+  /** Forgets past evictions, because all overrides are about to be put again. */
   void beginReload() {
     evictedIn = NamespaceSet.EMPTY;
   }

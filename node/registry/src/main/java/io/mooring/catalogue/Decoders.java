@@ -23,8 +23,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the values that frameworks write. Only an address is required. Any other field that is
- * absent, or has another type, gets the default of its framework.
+ * Decodes the values that each framework writes. Only the address is required. Any other field that
+ * is missing or has the wrong type gets the framework's default.
  */
 final class Decoders {
 
@@ -33,7 +33,10 @@ final class Decoders {
 
   private Decoders() {}
 
-  /** Returns the instance in a key; null for a value that is well-formed, but no instance. */
+  /**
+   * Decodes an instance. Returns null if the value is well-formed but does not describe an
+   * instance.
+   */
   static @Nullable Registration instance(Source source, byte[] key, String value)
       throws MalformedException {
     Registration found =
@@ -57,7 +60,10 @@ final class Decoders {
     return source.equals(Source.STANDBY) || source.equals(Nodes.DOWN);
   }
 
-  /** Four frameworks write here; their fields tell them apart. */
+  /**
+   * Decodes a value in the Java client's directories. Four frameworks write to {@code /services/},
+   * and are distinguished by their fields.
+   */
   private static Registration underServices(JsonObject json, boolean standby)
       throws MalformedException {
     InstanceRecord record = InstanceRecord.of(json, !standby);
@@ -82,7 +88,8 @@ final class Decoders {
       throw new MalformedException("the value has no \"endpoints\"");
     }
     List<String> urls = record.urls();
-    // Kratos picks an endpoint by its scheme, so one without a host must not hide the others.
+    // Kratos picks an endpoint by scheme, so an endpoint without a host must not invalidate the
+    // others.
     urls.sort(Comparator.comparing(url -> Endpoint.parse(url) == null));
     return weighted(layout, urls, record.version(), record.metadata(), Status.of(record.status()));
   }
@@ -99,7 +106,10 @@ final class Decoders {
     return weighted(Layout.GO_ZERO, List.of(url("grpc", value.strip())), "", Map.of(), Status.UP);
   }
 
-  /** Each key has one node. The field {@code endpoints} describes methods, not addresses. */
+  /**
+   * Each go-micro key contains one node. Its {@code endpoints} field describes RPC methods, not
+   * addresses.
+   */
   private static Registration goMicro(JsonObject json) throws MalformedException {
     if (!(field(json, "nodes") instanceof JsonArray nodes
         && !nodes.isEmpty()
@@ -108,7 +118,7 @@ final class Decoders {
     }
     Map<String, String> metadata = strings(json, "metadata");
     metadata.putAll(strings(node, "metadata"));
-    // Early versions have the host alone in "address".
+    // Early versions store only the host in "address".
     int port = atLeast(1, field(node, "port"), 0);
     String address = required(node, "address");
     List<String> urls = List.of(port == 0 ? address : new Endpoint("", address, port).address());
@@ -127,7 +137,7 @@ final class Decoders {
         Status.UP);
   }
 
-  /** Records of text alone, and those of mail servers, are no instances. */
+  /** Returns null for text-only records and mail server records, which are not instances. */
   private static @Nullable Registration skyDns(JsonObject json) throws MalformedException {
     if (Boolean.TRUE.equals(field(json, "mail"))
         || (text(json, "host").isEmpty() && !text(json, "text").isEmpty())) {
@@ -173,7 +183,8 @@ final class Decoders {
 
   static JsonObject object(String value) throws MalformedException {
     String problem = "the value is not a JSON object";
-    // The parser's own exception costs much more. It allows comments.
+    // Fail fast, because a parser exception is much more expensive. A leading slash may start a
+    // comment, which the parser allows.
     String text = value.stripLeading();
     if (!text.startsWith("{") && !text.startsWith("/")) {
       throw new MalformedException(problem);

@@ -7,7 +7,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The last departure from each service that has no instance left; the oldest give way. One thread.
+ * Remembers the final departure from each service that has no instances left. The oldest entries
+ * are evicted first. Not thread-safe.
  */
 final class Departures {
 
@@ -20,7 +21,7 @@ final class Departures {
     this.maxBytes = maxBytes;
   }
 
-  /** Takes note of a change, after which its service may be empty. */
+  /** Records a change. {@code empty} is whether it left the service without instances. */
   void note(Change change, boolean empty) {
     forget(change.service());
     if (empty) {

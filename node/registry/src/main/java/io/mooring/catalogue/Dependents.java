@@ -24,34 +24,44 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds what depends on a lease or a check of the registry, which the {@link HoldPolicy} must know:
- * an instance of a dialect, a session with its locks, or the instances on a node. Any thread.
+ * Determines what depends on a registry lease or health check, as input for the {@link HoldPolicy}:
+ * an instance registered through a compatibility API, a session and its locks, or the instances on
+ * a node. Thread-safe.
  */
 public final class Dependents {
 
-  /** The JSON API attaches an instance only to a lease that its caller renews through etcd's. */
+  /**
+   * The origins of instances whose lease the client renews through the etcd API: those that write
+   * their own key, and those of the JSON API, which only uses a lease that the caller supplies.
+   */
   private static final List<String> SELF_RENEWING_ORIGINS = List.of("", "api");
 
-  /** How a dialect stores its sessions, and the nodes of its instances. Any thread. */
+  /**
+   * Describes how a compatibility API stores its sessions and its instances' nodes. Implementations
+   * must be thread-safe.
+   */
   public interface Format {
 
-    /** Returns the prefix that has a key for each session which depends on checks. */
+    /** Returns the prefix under which each session that depends on checks has a key. */
     String sessionsPrefix();
 
-    /** Returns a key that is written whenever a session is created or deleted. */
+    /** Returns the marker key that is written whenever a session is created or deleted. */
     String sessionsMark();
 
-    /** Returns the checks that end a session, from the value of its key. */
+    /** Returns the checks whose failure invalidates a session, given the session's stored value. */
     List<NodeCheck> checksOf(JsonObject session);
 
-    /** Returns the node of an instance, stored or not; null for an instance of another protocol. */
+    /**
+     * Returns the name of an instance's node, whether or not that node is stored, or null if the
+     * instance belongs to another API.
+     */
     @Nullable InstanceName nodeOf(Namespace namespace, Instance instance);
   }
 
-  /** A check of a node, or of any instance on that node. */
+  /** Identifies a check that belongs to a node or to any instance on that node. */
   public record NodeCheck(InstanceName node, String id) {}
 
-  /** The checks on which sessions depend, as of a revision of {@link Format#sessionsMark}. */
+  /** The checks that sessions depend on, as of a mod revision of {@link Format#sessionsMark}. */
   private record SessionChecks(long revision, Set<NodeCheck> checks) {}
 
   private final List<Format> formats;
@@ -61,7 +71,7 @@ public final class Dependents {
     this.formats = formats;
   }
 
-  /** Returns the kind of a lease that has only this key. On a reader thread. */
+  /** Classifies a lease whose only attached key is the given one. Runs on a reader thread. */
   public Kind kindOfKey(CatalogueView view, Snapshot store, ByteString keyBytes) {
     String key = keyBytes.toStringUtf8();
     Namespace namespace = Namespace.ofKey(key);
@@ -92,7 +102,7 @@ public final class Dependents {
     return instance != null && !SELF_RENEWING_ORIGINS.contains(instance.origin().via());
   }
 
-  /** Returns the kind of a probe of an instance or a node. On a reader thread. */
+  /** Classifies the probe of an instance or node. Runs on a reader thread. */
   public Kind kindOfProbe(
       CatalogueView view, MvccEngine engine, InstanceName owner, String checkId) {
     try (Snapshot store = engine.snapshot()) {
@@ -139,14 +149,14 @@ public final class Dependents {
         try {
           checks.addAll(format.checksOf(JsonText.object(value)));
         } catch (DecodeException malformed) {
-          // It names no check, so none ends its session.
+          // A malformed session depends on no check.
         }
       }
     }
     return checks;
   }
 
-  /** Returns the instances of a namespace by their nodes. It looks at each instance. */
+  /** Groups the instances of a namespace by node. This scans every instance in the namespace. */
   public Map<InstanceName, List<InstanceName>> byNode(CatalogueView view, Namespace namespace) {
     Map<InstanceName, List<InstanceName>> byNode = new HashMap<>();
     for (Service service : view.servicesOf(namespace)) {

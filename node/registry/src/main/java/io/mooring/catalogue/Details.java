@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Packs the texts of an instance into one array, and reads them again. As strings, a list and a map
- * they would take four times the heap.
+ * Packs an instance's version, URLs and metadata into one byte array, and unpacks them on demand.
+ * As strings in a list and a map, they would use four times as much heap.
  *
  * <pre>
- *   version   number of URLs   URL ...   (key value) ...
+ *  version   number of URLs   URL ...   (key value) ...
  * </pre>
  *
- * Numbers are varints, and each text is its length followed by its UTF-8.
+ * Numbers are varints, and each string is its length followed by its UTF-8 bytes.
  */
 final class Details {
 
@@ -77,7 +77,7 @@ final class Details {
     return metadata;
   }
 
-  /** Returns whether the metadata have an entry, without unpacking them. */
+  /** Returns whether the metadata contains an entry, without unpacking it. */
   static boolean hasMetadata(byte[] packed, byte[] key, byte[] value) {
     for (Details in = atMetadata(packed); in.position < packed.length; in.skipText()) {
       if (in.textEquals(key)) {
@@ -107,7 +107,7 @@ final class Details {
     }
   }
 
-  /** Moves past a text, and returns where its bytes begin. */
+  /** Skips a string, and returns the offset of its first byte. */
   private int skipText() {
     int length = number();
     position += length;

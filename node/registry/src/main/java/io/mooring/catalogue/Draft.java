@@ -16,9 +16,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An instance while a member edits it: its {@link InstanceRecord} in the own form, before its
- * checks and its control key change its status, and the leases that the write has to renew or
- * grant. Not thread-safe.
+ * A mutable instance that a member is editing. It consists of the {@link InstanceRecord} with the
+ * instance's own status, before checks and overrides are applied, and the leases that the write
+ * must renew or grant. Not thread-safe.
  */
 public final class Draft {
 
@@ -38,11 +38,11 @@ public final class Draft {
   }
 
   /**
-   * Begins an instance that is up, and has no lease.
+   * Creates a draft of a new instance that is up and has no lease.
    *
    * @param via see {@link Origin}
    * @param endpoints URLs with a scheme and a host, the main one first
-   * @throws IllegalArgumentException with the rule that an argument breaks
+   * @throws IllegalArgumentException if an argument is invalid; the message states the rule
    */
   public static Draft of(
       InstanceName name, String via, List<String> endpoints, Map<String, String> metadata) {
@@ -62,7 +62,7 @@ public final class Draft {
   }
 
   /**
-   * Parses the URL of an endpoint.
+   * Parses an endpoint URL.
    *
    * @throws IllegalArgumentException if it has no scheme or no host
    */
@@ -76,10 +76,11 @@ public final class Draft {
   }
 
   /**
-   * Reads a stored key, which may hold anything.
+   * Creates a draft from a stored key, whose value may be arbitrary.
    *
-   * @param value an empty object if the key holds none; the draft does not change it
-   * @param serving whether it is the {@linkplain InstanceName#servingKey serving key}
+   * @param value the stored JSON object, or an empty one if the value is not an object; the draft
+   *     never modifies it
+   * @param serving whether the value came from the {@linkplain InstanceName#servingKey serving key}
    */
   public static Draft read(InstanceName name, JsonObject value, boolean serving, long leaseId) {
     InstanceRecord stored = InstanceRecord.of(value, serving);
@@ -95,24 +96,28 @@ public final class Draft {
   }
 
   /**
-   * Returns whether the key is in the Java client's layout. Any other can only be replaced or
-   * removed: its framework knows one key for an instance, and would leave a moved one behind.
+   * Returns whether the value is in the Java client's layout. Any other instance can only be
+   * replaced or removed, because its framework knows only one key per instance and would never
+   * clean up a moved key.
    */
   public boolean isEditable() {
     return editable;
   }
 
-  /** See {@link Origin#via}; empty for a key that no member has written. */
+  /** See {@link Origin#via}. Empty unless a member wrote the key. */
   public String via() {
     return record.via();
   }
 
-  /** Returns what the API of {@link #via} keeps with the instance. Changes to it are stored. */
+  /**
+   * Returns the API-specific details that the {@link #via registering API} keeps with the instance.
+   * Changes to the returned object are stored.
+   */
   public JsonObject details() {
     return record.editDetails();
   }
 
-  /** Returns the metadata. Changes to them are stored; the values are strings. */
+  /** Returns the metadata, whose values are strings. Changes to the returned object are stored. */
   public JsonObject metadata() {
     return record.editMetadata();
   }
@@ -122,7 +127,7 @@ public final class Draft {
     return endpoint(record.urls().get(0));
   }
 
-  /** Replaces all endpoints with one. */
+  /** Replaces all endpoints with the given one. */
   public Draft moveTo(String url) {
     record.setEndpoint(url, endpoint(url).address());
     return this;
@@ -133,13 +138,15 @@ public final class Draft {
     return this;
   }
 
-  /** Sets the status that it has while its checks pass and it is not drained. */
+  /**
+   * Sets the instance's own status, which applies while its checks pass and no override drains it.
+   */
   public Draft status(Status status) {
     record.setStatus(status.toStored());
     return this;
   }
 
-  /** Returns whether its own status is drained, whatever a control key says. */
+  /** Returns whether the instance's own status is drained, regardless of any override. */
   public boolean isDrainedByOwner() {
     return Status.of(record.status()) == Status.DRAINED;
   }
@@ -148,19 +155,22 @@ public final class Draft {
     return leaseId;
   }
 
-  /** Attaches it to a lease that someone else renews; 0 for none. */
+  /** Attaches the instance to a lease that someone else renews; 0 for none. */
   public Draft lease(long id) {
     leaseId = id;
     return this;
   }
 
-  /** Asks for a lease of its own. The write renews the one that it has, if that has this TTL. */
+  /**
+   * Requests a dedicated lease for the instance. If it already has one with this TTL, the write
+   * renews that instead.
+   */
   public Draft ownLease(long ttlSeconds) {
     ownLeaseSeconds = ttlSeconds;
     return this;
   }
 
-  /** Returns the TTL of {@link #ownLease}, or 0. */
+  /** Returns the TTL requested with {@link #ownLease}, or 0. */
   public long ownLeaseSeconds() {
     return ownLeaseSeconds;
   }
@@ -169,15 +179,15 @@ public final class Draft {
     return HealthCheck.allOf(record);
   }
 
-  /** Returns the check with an id, or null. */
+  /** Returns the check with the given ID, or null. */
   public @Nullable HealthCheck check(String id) {
     return checks().stream().filter(check -> check.id().equals(id)).findAny().orElse(null);
   }
 
   /**
-   * Adds a check, or replaces that with its id.
+   * Adds a check, or replaces the one with the same ID.
    *
-   * @throws IllegalArgumentException if there are too many
+   * @throws IllegalArgumentException if the instance would have too many checks
    */
   public Draft put(HealthCheck check) {
     Map<String, HealthCheck> all = new LinkedHashMap<>();
@@ -189,7 +199,7 @@ public final class Draft {
     return setChecks(all.values());
   }
 
-  /** Like {@link #put}; for a TTL check the write also starts the time again. */
+  /** Like {@link #put}, but for a TTL check, the write also restarts the TTL. */
   public Draft renew(HealthCheck check) {
     if (check.ttlSeconds() > 0) {
       renewing.add(check.id());
@@ -197,18 +207,21 @@ public final class Draft {
     return put(check);
   }
 
-  /** Like {@link #put}, for a check of a registration: the write starts all its times again. */
+  /**
+   * Like {@link #put}, for a check that is being registered. The write restarts all of the check's
+   * timers.
+   */
   public Draft register(HealthCheck check) {
     registered.add(check.id());
     return renew(check);
   }
 
-  /** Returns the checks of {@link #register}. */
+  /** Returns the checks that were passed to {@link #register}. */
   public List<HealthCheck> registered() {
     return checksIn(registered);
   }
 
-  /** Returns the TTL checks of {@link #renew} and {@link #register}. */
+  /** Returns the TTL checks that were passed to {@link #renew} or {@link #register}. */
   public List<HealthCheck> renewing() {
     return checksIn(renewing);
   }
@@ -228,25 +241,29 @@ public final class Draft {
     return this;
   }
 
-  /** Returns what is to be stored under a control key. */
+  /** Returns the record to store, with the check results and the given override applied. */
   public InstanceRecord stored(ControlValue control) {
     return record.stored(control);
   }
 
   /**
-   * Returns whether the catalogue would take the instance, even when all its checks have failed.
+   * Returns whether the instance fits the catalog's entry size limit, even if all of its checks
+   * fail with the longest possible reason.
    */
   public boolean fitsCatalogue() {
     return fitsCatalogue(sizeBytes());
   }
 
-  /** Like {@link #fitsCatalogue()}, for a caller that has the {@link #sizeBytes} already. */
+  /** Like {@link #fitsCatalogue()}, for a caller that has already computed {@link #sizeBytes}. */
   public static boolean fitsCatalogue(int sizeBytes) {
     int reasonBytes = Limits.INSTANCE_CHECKS * HealthCheck.MAX_REASON_CHARS;
     return sizeBytes <= Limits.CATALOGUE_ENTRY_BYTES - reasonBytes;
   }
 
-  /** Returns the size of its key, value and checks: about the heap that the catalogue needs. */
+  /**
+   * Returns the size of the key, value and checks, which approximates the heap that the instance
+   * needs in the catalog.
+   */
   public int sizeBytes() {
     return record.encode().getBytes(UTF_8).length
         + name.standbyKey().getBytes(UTF_8).length

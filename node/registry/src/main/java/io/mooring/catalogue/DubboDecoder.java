@@ -18,12 +18,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Reads the two kinds of registration of Dubbo and dubbo-go. */
+/** Decodes the interface-level and application-level registrations of Dubbo and dubbo-go. */
 final class DubboDecoder {
 
   private DubboDecoder() {}
 
-  /** Reads the provider of an interface. Its key ends with its URL, which has all its settings. */
+  /**
+   * Decodes an interface provider. Its key ends with its URL, which contains all of its settings.
+   */
   static Registration provider(String encodedUrl) throws MalformedException {
     String[] url;
     try {
@@ -47,7 +49,10 @@ final class DubboDecoder {
     return registration(List.of(url[0]), settings, weight(settings), off);
   }
 
-  /** Reads an application. dubbo-go has the field {@code Enable}, and one for the weight. */
+  /**
+   * Decodes an application instance. dubbo-go also writes an {@code Enable} field and a weight
+   * field.
+   */
   static Registration application(JsonObject json) throws MalformedException {
     Map<String, String> metadata = JsonFields.strings(json, "metadata");
     boolean off =
@@ -57,7 +62,10 @@ final class DubboDecoder {
     return registration(urls(FrameworkFields.hostAndPort(json), metadata), metadata, weight, off);
   }
 
-  /** Consumers call the port of their protocol. That of the application itself comes first. */
+  /**
+   * Returns one URL per protocol, since consumers connect to their protocol's port. The
+   * application's own port comes first.
+   */
   private static List<String> urls(Endpoint main, Map<String, String> metadata) {
     List<String> own = new ArrayList<>();
     List<String> others = new ArrayList<>();
@@ -101,7 +109,7 @@ final class DubboDecoder {
     return Math.max(0, atLeast(Integer.MIN_VALUE, weight, Instance.DEFAULT_WEIGHT));
   }
 
-  /** Dubbo 2.7 writes a setting that a provider inherits as {@code default.NAME}. */
+  /** Dubbo 2.7 writes a provider's inherited settings as {@code default.NAME}. */
   private static String setting(Map<String, String> settings, String name) {
     String own = settings.getOrDefault(name, "");
     return own.isEmpty() ? settings.getOrDefault("default." + name, "") : own;

@@ -7,10 +7,10 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One address of an instance.
+ * One network address of an instance.
  *
  * @param scheme in lower case; empty if the framework stores none
- * @param host a name or an IP address, without brackets
+ * @param host a host name or an IP address, without brackets
  * @param port 0 if there is none
  */
 public record Endpoint(String scheme, String host, int port) {
@@ -20,10 +20,11 @@ public record Endpoint(String scheme, String host, int port) {
   private static final int MAX_PORT = 65_535;
 
   /**
-   * Parses a URL, {@code host:port} or a host alone; returns null if the text is none of them.
+   * Parses a URL, {@code host:port} or a bare host. Returns null if the text is none of these.
    *
-   * <p>{@link java.net.URI} refuses host names with an underscore, which containers have. A regular
-   * expression is too slow for the ten calls of each registration.
+   * <p>This is hand-written because {@link java.net.URI} rejects host names with underscores, which
+   * containers use, and a regular expression is too slow for a method that runs ten times per
+   * registration.
    */
   public static @Nullable Endpoint parse(String text) {
     int schemeEnd =
@@ -54,7 +55,7 @@ public record Endpoint(String scheme, String host, int port) {
     return validHost && port >= 0 && port <= MAX_PORT ? new Endpoint(scheme, host, port) : null;
   }
 
-  /** Accepts hexadecimal digits with separators, and then perhaps a zone. */
+  /** Accepts hexadecimal digits and separators, followed by an optional zone ID. */
   private static boolean looksLikeIpv6(String host) {
     int end = skip(host, 0, c -> HexFormat.isHexDigit(c) || c == ':' || c == '.');
     boolean hasZone =
@@ -64,7 +65,7 @@ public record Endpoint(String scheme, String host, int port) {
     return end > 0 && (end == host.length() || hasZone);
   }
 
-  /** Parses the colon and the digits with which an address ends; -1 if it ends otherwise. */
+  /** Parses the trailing {@code :port} of an address, or returns -1 if it is malformed. */
   private static int parsePort(String address, int colon) {
     int digits = address.length() - colon - 1;
     boolean valid =
@@ -75,7 +76,10 @@ public record Endpoint(String scheme, String host, int port) {
     return valid ? Integer.parseInt(address, colon + 1, address.length(), 10) : -1;
   }
 
-  /** Returns the index of the first character from a start on that is not allowed, or the end. */
+  /**
+   * Returns the index of the first disallowed character at or after {@code start}, or the text's
+   * length.
+   */
   private static int skip(String text, int start, IntPredicate allowed) {
     int index = start;
     while (index < text.length() && allowed.test(text.charAt(index))) {
@@ -100,7 +104,10 @@ public record Endpoint(String scheme, String host, int port) {
     return c == '\n' || c == '\r' || c == 0x85 || c == 0x2028 || c == 0x2029;
   }
 
-  /** Returns a URL; null unless the host is a name or an IP address, with or without brackets. */
+  /**
+   * Builds a URL. Returns null unless the host is a valid name or an IP address, with or without
+   * brackets.
+   */
   public static @Nullable String url(String scheme, String host, int port) {
     String bare = host.substring(host.startsWith("[") ? 1 : 0);
     if (bare.endsWith("]")) {
@@ -119,7 +126,7 @@ public record Endpoint(String scheme, String host, int port) {
     };
   }
 
-  /** Returns the 4 or 16 bytes of the host if it is an IP address, or else null. */
+  /** Returns the host's 4 or 16 bytes if it is an IP address, and otherwise null. */
   public byte @Nullable [] ip() {
     return NetUtil.createByteArrayFromIpAddressString(host);
   }

@@ -6,7 +6,10 @@ import static io.mooring.client.internal.JsonFields.text;
 import io.vertx.core.json.JsonObject;
 import org.jspecify.annotations.Nullable;
 
-/** Reads addresses and numbers in a framework's JSON. A field of another type counts as absent. */
+/**
+ * Reads addresses and numbers from a framework's JSON. A field of the wrong type is treated as
+ * absent.
+ */
 final class FrameworkFields {
 
   private FrameworkFields() {}
@@ -27,7 +30,10 @@ final class FrameworkFields {
     return json.getValue(name) instanceof Number number ? number.longValue() : otherwise;
   }
 
-  /** Reads an integer from a number or a string. */
+  /**
+   * Reads an integer from a number or a string. Returns {@code otherwise} if it is absent,
+   * malformed or less than {@code min}.
+   */
   static int atLeast(int min, @Nullable Object value, int otherwise) {
     try {
       int number = value == null ? otherwise : Integer.parseInt(value.toString());

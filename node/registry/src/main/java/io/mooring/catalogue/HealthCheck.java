@@ -14,19 +14,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One check of an instance, with its latest result: an element of {@code checks} in its value. It
- * has a probe, or a TTL within which it must be renewed, or else a status that is set by hand.
+ * A health check and its latest result, stored as an element of {@code checks} in the instance's
+ * value. A check has a probe, or a TTL within which it must be renewed, or neither, in which case
+ * its status is set manually.
  *
  * @param id unique within the instance
  * @param ttlSeconds 0 for none
- * @param leaseId that of a TTL check's key; 0 once it has run out
- * @param removeAfterMs the instance is removed when the check has been critical for so long; 0 for
+ * @param leaseId the lease of a TTL check's key; 0 once it has expired
+ * @param removeAfterMs how long the check may stay critical before the instance is removed; 0 for
  *     never
- * @param reason why it has its status; never a text of the probed server
- * @param restartCount how often a registration has started the time of {@code removeAfterMs} again.
- *     The member that keeps that time learns of the registration only by this number
- * @param failedAtRevision a revision at which it was failing before its last recovery; 0 for none.
- *     So a reader that has missed changes still learns of a short failure. See {@link #lastFailure}
+ * @param reason explains the status; never contains text from the probed server
+ * @param restartCount how many times a registration has restarted the {@code removeAfterMs} timer.
+ *     This is the only way for the member that runs the timer to learn of the registration.
+ * @param failedAtRevision a revision at which the check was failing before its last recovery; 0 for
+ *     none. It lets a reader that has missed changes detect a brief failure. See {@link
+ *     #lastFailure}.
  */
 public record HealthCheck(
     String id,
@@ -44,7 +46,7 @@ public record HealthCheck(
 
   /** The status of a check. */
   public enum State {
-    /** There has been no result yet; the instance is starting. */
+    /** There is no result yet, so the instance is starting. */
     PENDING,
     PASSING,
     /** The instance stays up. */
@@ -54,18 +56,21 @@ public record HealthCheck(
 
     private final String text = name().toLowerCase(Locale.ROOT);
 
-    /** Returns the word in values and APIs. */
+    /** Returns the name used in stored values and APIs. */
     public String text() {
       return text;
     }
 
-    /** Returns the state with a {@link #text}, or null. */
+    /** Returns the state with the given {@link #text}, or null. */
     public static @Nullable State named(String text) {
       return Stream.of(values()).filter(state -> state.text.equals(text)).findAny().orElse(null);
     }
   }
 
-  /** Throws {@link IllegalArgumentException} with the rule that an argument breaks. */
+  /**
+   * Validates the arguments, and throws an {@link IllegalArgumentException} that states the
+   * violated rule.
+   */
   public HealthCheck {
     Probe.require(
         ServiceName.isSegment(id.replace('/', '_')),
@@ -84,7 +89,7 @@ public record HealthCheck(
     }
   }
 
-  /** Creates a check as it is first registered. */
+  /** Creates a newly registered check. */
   public HealthCheck(
       String id,
       @Nullable Probe probe,
@@ -96,52 +101,58 @@ public record HealthCheck(
     this(id, probe, ttlSeconds, leaseId, removeAfterMs, state, reason, 0, 0);
   }
 
-  /** Returns whether it keeps its instance out of service. */
+  /** Returns whether this check keeps its instance out of service. */
   public boolean isFailing() {
     return state == State.CRITICAL || state == State.PENDING;
   }
 
   /**
-   * Returns {@link #failedAtRevision}, or 0 if that cannot be a revision of this store, as in a
-   * value that was copied from another cluster.
+   * Returns {@link #failedAtRevision}, or 0 if it cannot be a revision of this store, as when the
+   * value was copied from another cluster.
    *
-   * @param modRevision that of the key which has the check
+   * @param modRevision the mod revision of the key that contains the check
    */
   public long lastFailure(long modRevision) {
     return failedAtRevision < modRevision ? failedAtRevision : 0;
   }
 
-  /** Returns this check with another {@link #failedAtRevision}. */
+  /** Returns a copy with a different {@link #failedAtRevision}. */
   public HealthCheck failedAt(long revision) {
     return new HealthCheck(
         id, probe, ttlSeconds, leaseId, removeAfterMs, state, reason, restartCount, revision);
   }
 
-  /** Returns whether it will remove its instance, unless it recovers. */
+  /** Returns whether this check will remove its instance unless it recovers. */
   public boolean leadsToRemoval() {
     return state == State.CRITICAL && removeAfterMs > 0;
   }
 
-  /** Returns this check as a registration stores it in place of an earlier one. */
+  /**
+   * Returns the copy to store when this check is registered in place of {@code earlier}. It carries
+   * over the last failure, and restarts the removal timer if the check is critical.
+   */
   public HealthCheck replacing(HealthCheck earlier) {
     long count = earlier.restartCount + (leadsToRemoval() ? 1 : 0);
     return new HealthCheck(
         id, probe, ttlSeconds, leaseId, removeAfterMs, state, reason, count, failedAtRevision);
   }
 
-  /** Returns this check with another result. */
+  /** Returns a copy with a different result. */
   public HealthCheck with(State next, String why) {
     return new HealthCheck(
         id, probe, ttlSeconds, leaseId, removeAfterMs, next, why, restartCount, failedAtRevision);
   }
 
-  /** Returns this check on another lease. */
+  /** Returns a copy with a different lease. */
   public HealthCheck onLease(long lease) {
     return new HealthCheck(
         id, probe, ttlSeconds, lease, removeAfterMs, state, reason, restartCount, failedAtRevision);
   }
 
-  /** Returns whether another check tests the same thing, so that its result holds for this one. */
+  /**
+   * Returns whether another check tests the same target, so that its result also applies to this
+   * one.
+   */
   public boolean continues(HealthCheck other) {
     return id.equals(other.id)
         && (probe == null
@@ -149,7 +160,7 @@ public record HealthCheck(
             : other.probe != null && probe.url().equals(other.probe.url()));
   }
 
-  /** Returns whether another check has the same definition, and was restarted as often. */
+  /** Returns whether another check has the same definition and restart count. */
   public boolean differsOnlyInResults(HealthCheck other) {
     return with(other.state, other.reason)
         .onLease(other.leaseId)
@@ -157,7 +168,7 @@ public record HealthCheck(
         .equals(other);
   }
 
-  /** Returns the checks in the value of an instance. Whatever else is in that field is ignored. */
+  /** Parses the checks in an instance's value, ignoring malformed, duplicate and excess entries. */
   static List<HealthCheck> allOf(InstanceRecord record) {
     Map<String, HealthCheck> checks = new LinkedHashMap<>();
     for (InstanceRecord.Check stored : record.checks()) {
@@ -169,7 +180,10 @@ public record HealthCheck(
     return List.copyOf(checks.values());
   }
 
-  /** Returns whether its owner may have it beside some checks. Maintenance does not count. */
+  /**
+   * Returns whether this check is within the per-instance limit, given the IDs of the existing
+   * checks. The node maintenance check does not count toward the limit.
+   */
   boolean fitsBeside(Set<String> ids) {
     int counted = ids.size() - (ids.contains(Nodes.MAINTENANCE_CHECK) ? 1 : 0);
     return counted < Limits.INSTANCE_CHECKS
@@ -197,7 +211,6 @@ public record HealthCheck(
     }
   }
 
-  /** Returns the check as it is stored. */
   InstanceRecord.Check toStored() {
     JsonObject json = new JsonObject().put("id", id);
     if (probe != null) {
@@ -221,7 +234,7 @@ public record HealthCheck(
     return new InstanceRecord.Check(json).setResult(state.text(), reason);
   }
 
-  /** Estimates its heap. */
+  /** Estimates the heap size. */
   int sizeBytes() {
     int own = 160 + id.length() + reason.length();
     if (probe == null) {

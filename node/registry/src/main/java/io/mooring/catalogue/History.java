@@ -10,27 +10,33 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The latest changes, numbered without gaps. Immutable. A stream keeps only the number of its next
- * change, so nothing is buffered for a slow reader.
+ * The most recent changes, with consecutive sequence numbers. Immutable. A stream keeps only the
+ * number of its next change, so nothing is buffered for a slow reader.
  *
- * @param end the number of the next change
- * @param completeAfter it has each change after this revision
+ * @param end the sequence number of the next change
+ * @param completeAfter the history contains every change after this revision
  */
 public record History(PersistentTree<Change> changes, long end, long completeAfter) {
 
   static final History EMPTY = new History(PersistentTree.empty(), 0, 0);
 
-  /** Returns the number of the oldest change. */
+  /** Returns the sequence number of the oldest change. */
   public long start() {
     return end - changes.size();
   }
 
-  /** Returns a change from {@link #start} to before {@link #end}. */
+  /**
+   * Returns the change with a sequence number from {@link #start}, inclusive, to {@link #end},
+   * exclusive.
+   */
   public Change get(long number) {
     return changes.valueAt(number - start());
   }
 
-  /** Returns the number of the first change after a revision; {@link #end} if there is none. */
+  /**
+   * Returns the sequence number of the first change after a revision, or {@link #end} if there is
+   * none.
+   */
   public long firstAfter(long revision) {
     long low = start();
     long high = end;
@@ -45,7 +51,10 @@ public record History(PersistentTree<Change> changes, long end, long completeAft
     return low;
   }
 
-  /** Appends changes in the order of their revisions, and drops the oldest. For one thread. */
+  /**
+   * Appends changes in revision order, and drops the oldest ones to stay within the limits. Not
+   * thread-safe.
+   */
   static final class Writer {
 
     private final long maxBytes;
@@ -54,7 +63,10 @@ public record History(PersistentTree<Change> changes, long end, long completeAft
     private long completeAfter;
     private long bytes;
 
-    /** The arrivals and departures of the newest revision that may be one half of a move. */
+    /**
+     * The sequence numbers of the latest revision's arrivals and departures, each of which may be
+     * half of a move.
+     */
     private final Map<InstanceName, Long> halves = new HashMap<>();
 
     private long revision;
@@ -80,8 +92,9 @@ public record History(PersistentTree<Change> changes, long end, long completeAft
     }
 
     /**
-     * The Java client changes a status by moving the key between two prefixes in one transaction.
-     * To readers that is one change, and not a departure and an arrival.
+     * Merges a change with the other half of a move, and returns whether it did. The Java client
+     * changes an instance's status by moving its key between two prefixes in one transaction.
+     * Readers should see that as one change, not as a departure and an arrival.
      */
     private boolean joinsMove(Change change) {
       Instance instance = change.instance();
@@ -105,7 +118,7 @@ public record History(PersistentTree<Change> changes, long end, long completeAft
       return true;
     }
 
-    /** Takes note that changes up to a revision may be absent. */
+    /** Records that changes up to a revision may be missing. */
     void missedUpTo(long missed) {
       completeAfter = Math.max(completeAfter, missed);
     }
@@ -115,7 +128,7 @@ public record History(PersistentTree<Change> changes, long end, long completeAft
     }
 
     History publish() {
-      halves.clear(); // readers may have seen them
+      halves.clear(); // published changes must not be merged later
       return new History(changes.freeze(), end, completeAfter);
     }
 

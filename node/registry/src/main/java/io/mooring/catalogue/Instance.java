@@ -11,18 +11,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One instance of a service: the content of one key, with what its control key says. Immutable, and
- * so are the arrays that it returns.
+ * One instance of a service: the decoded value of one key, combined with its override. Immutable,
+ * and callers must not modify the arrays that it returns.
  *
- * <p>What an answer of DNS needs is a field. The texts are packed, and each call that returns one
- * unpacks it.
+ * <p>The data that a DNS response needs is stored in fields. Strings are packed, and are unpacked
+ * on every access.
  */
 public final class Instance {
 
-  /** The weight of an instance that names none, unless its framework has another default. */
+  /**
+   * The weight of an instance that specifies none, unless its framework has a different default.
+   */
   public static final int DEFAULT_WEIGHT = 100;
 
-  /** The heap of this object, its address, two array headers and its places in two trees. */
+  /**
+   * The heap size of this object, its IP address, two array headers and its entries in two trees.
+   */
   static final int FIXED_BYTES = 184;
 
   private final byte[] key;
@@ -41,10 +45,11 @@ public final class Instance {
   private final Origin origin;
 
   /**
-   * What a decoder finds in a key.
+   * The result of decoding a key.
    *
-   * @param layout differs from that of the source where frameworks share a prefix
-   * @param urls at least one, the main one first; {@link Endpoint#parse} accepts that
+   * @param layout may differ from the source's layout if several frameworks share a prefix
+   * @param urls at least one; the first is the main endpoint, and {@link Endpoint#parse} must
+   *     accept it
    */
   record Registration(
       Layout layout,
@@ -68,7 +73,7 @@ public final class Instance {
       this(layout, urls, version, metadata, weight, priority, status, List.of(), Origin.NONE);
     }
 
-    /** Adds what only a value in the Java client's layout has. */
+    /** Adds the checks and origin, which only values in the Java client's layout contain. */
     Registration withOwnFields(InstanceRecord record) {
       return new Registration(
           layout,
@@ -118,48 +123,53 @@ public final class Instance {
     this.origin = registered.origin;
   }
 
-  /** Returns this instance under another control key, or under none. */
+  /** Returns this instance with a different override, or with none. */
   Instance with(@Nullable Control other) {
     return other == null && control == null ? this : new Instance(this, other);
   }
 
-  /** Returns its key in the store. */
+  /** Returns the instance's key in the store. */
   public byte[] key() {
     return key;
   }
 
-  /** Returns the followed prefix under which its key is. */
+  /** Returns the followed prefix that contains the key. */
   public Source source() {
     return source;
   }
 
-  /** Returns the framework that has written it. */
+  /** Returns the framework that wrote the key. */
   public Layout layout() {
     return layout;
   }
 
-  /** Returns its id within the service: the last segment of its key, or its address. */
+  /**
+   * Returns the ID within the service: the last segment of the key, or the address for layouts that
+   * have no stable ID there.
+   */
   public String id() {
     String lastSegment = source.idIsAddress() ? "" : KeyNames.lastSegment(key);
     return lastSegment.isEmpty() ? endpoint().address() : lastSegment;
   }
 
-  /** Returns whether its key follows its control key, as those in the Java client's layout do. */
+  /**
+   * Returns whether overrides are applied to the instance's key itself, which is true only for the
+   * Java client's layout.
+   */
   public boolean ownerObeys() {
     return layout == Layout.MOORING;
   }
 
-  /** Returns the lease of its key, or 0. */
+  /** Returns the ID of the key's lease, or 0. */
   public long leaseId() {
     return leaseId;
   }
 
-  /** Returns the revision at which its key was last written. */
   public long modRevision() {
     return modRevision;
   }
 
-  /** Returns the 4 or 16 bytes of the main endpoint's address; null if its host is a name. */
+  /** Returns the 4 or 16 bytes of the main endpoint's IP address, or null if its host is a name. */
   public byte @Nullable [] ip() {
     return ip;
   }
@@ -174,7 +184,7 @@ public final class Instance {
     return Check.present(Endpoint.parse(urls().get(0)), "a decoded address");
   }
 
-  /** Returns the first endpoint with HTTP or HTTPS, or else the main one. */
+  /** Returns the first HTTP or HTTPS endpoint, or the main endpoint if there is none. */
   public Endpoint webEndpoint() {
     List<Endpoint> all = endpoints();
     return all.stream()
@@ -195,12 +205,12 @@ public final class Instance {
     }
   }
 
-  /** Returns the endpoints as they are registered: URLs, or {@code host:port}. */
+  /** Returns the endpoints as registered, each a URL or {@code host:port}. */
   public List<String> urls() {
     return Details.urls(details);
   }
 
-  /** Returns the version of the program; may be empty. */
+  /** Returns the application's version, which may be empty. */
   public String version() {
     return Details.version(details);
   }
@@ -210,47 +220,53 @@ public final class Instance {
     return Details.metadata(details);
   }
 
-  /** Returns whether the metadata have an entry; both parts are UTF-8. */
+  /** Returns whether the metadata contains an entry. Both arguments are UTF-8. */
   public boolean hasMetadata(byte[] name, byte[] value) {
     return Details.hasMetadata(details, name, value);
   }
 
-  /** Returns its share of the traffic, at least 0: the operator's, or else the registered one. */
+  /**
+   * Returns the effective weight, which is never negative: the override's weight if it has one, and
+   * otherwise the registered weight.
+   */
   public int weight() {
     return control != null && control.weight() > 0 ? control.weight() : weight;
   }
 
-  /** Returns its priority as in an SRV record. Only SkyDNS has any but 0. */
+  /** Returns the SRV record priority. It is 0 for all layouts except SkyDNS. */
   public int priority() {
     return priority;
   }
 
-  /** Returns {@link Status#DRAINED} if its control key says so, or else the registered status. */
+  /**
+   * Returns {@link Status#DRAINED} if an override drains the instance, and otherwise the registered
+   * status.
+   */
   public Status status() {
     return control != null && control.drain() ? Status.DRAINED : status;
   }
 
-  /** Returns what its control key says, or null if it has none. */
+  /** Returns the override, or null if there is none. */
   public @Nullable Control control() {
     return control;
   }
 
-  /** Returns its health checks with their results. */
+  /** Returns the health checks and their latest results. */
   public List<HealthCheck> checks() {
     return checks;
   }
 
-  /** Returns the check with an id, or null. */
+  /** Returns the check with the given ID, or null. */
   public @Nullable HealthCheck check(String id) {
     return checks.stream().filter(check -> check.id().equals(id)).findAny().orElse(null);
   }
 
-  /** Returns the API through which it was registered. */
+  /** Returns the API through which the instance was registered. */
   public Origin origin() {
     return origin;
   }
 
-  /** Returns whether readers see no difference, apart from the revision. */
+  /** Returns whether the two instances look the same to readers, apart from their revisions. */
   boolean sameAs(Instance other) {
     return Arrays.equals(key, other.key)
         && Arrays.equals(details, other.details)
@@ -263,7 +279,7 @@ public final class Instance {
         && status() == other.status();
   }
 
-  /** Estimates the heap that it takes in the catalogue. */
+  /** Estimates the heap size in the catalog. */
   public int sizeBytes() {
     int bytes = FIXED_BYTES + key.length + details.length + origin.sizeBytes();
     for (HealthCheck check : checks) {

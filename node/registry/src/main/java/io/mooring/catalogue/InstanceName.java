@@ -3,15 +3,15 @@ package io.mooring.catalogue;
 import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.config.catalogue.Source;
 
-/** Names an instance in the Java client's layout, and its keys. */
+/** Identifies an instance in the Java client's layout, and derives its keys. */
 public record InstanceName(ServiceName service, String id) {
 
-  /** Returns its key while it takes traffic. */
+  /** Returns the key that stores the instance while it is up. */
   public String servingKey() {
     return service.ofNodes() ? nodeKey(Nodes.UP) : keyIn(directories().serving());
   }
 
-  /** Returns its key while it takes no traffic. */
+  /** Returns the key that stores the instance while it is not up. */
   public String standbyKey() {
     return service.ofNodes() ? nodeKey(Nodes.DOWN) : keyIn(directories().standby());
   }
@@ -20,12 +20,12 @@ public record InstanceName(ServiceName service, String id) {
     return keyIn(directories().control());
   }
 
-  /** Returns the prefix of the keys of its TTL checks. */
+  /** Returns the prefix of the instance's TTL check keys. */
   public String alivePrefix() {
     return keyIn(directories().alive()) + "/";
   }
 
-  /** Returns the key that exists while a TTL check is renewed in time. */
+  /** Returns the key that exists for as long as a TTL check is renewed in time. */
   public String aliveKey(HealthCheck check) {
     return alivePrefix() + check.id();
   }
@@ -38,7 +38,7 @@ public record InstanceName(ServiceName service, String id) {
     return service.namespace().root() + source.prefix() + id;
   }
 
-  /** The nodes have an empty name there, which no service has. */
+  /** Nodes use an empty service name in these keys, which no real service can have. */
   private String keyIn(String directory) {
     return NamespaceKeys.key(directory, service.ofNodes() ? "" : service.name(), id);
   }

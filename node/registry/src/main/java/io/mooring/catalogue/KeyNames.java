@@ -10,16 +10,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the service to which a key belongs. The key alone decides, never the value: the event of a
- * delete has no value, and so the catalogue needs no second index by key.
+ * Maps a key to its service. The mapping depends only on the key, never on the value. Delete events
+ * carry no value, so the catalog would otherwise need a second index by key.
  */
 final class KeyNames {
 
   private KeyNames() {}
 
   /**
-   * Returns the name of a key's service; null for a key that its framework keeps beside the
-   * instances.
+   * Returns the name of the key's service, or null for a key that the framework uses for something
+   * other than an instance.
    */
   static @Nullable ServiceName serviceOf(Namespace namespace, Source source, byte[] key)
       throws MalformedException {
@@ -34,7 +34,7 @@ final class KeyNames {
     return name == null ? null : new ServiceName(namespace, name);
   }
 
-  /** Returns the instance to which the key of a TTL check belongs; null if it is no such key. */
+  /** Returns the instance that a TTL check key belongs to, or null if the key is malformed. */
   static @Nullable InstanceName ownerOfAlive(Namespace namespace, byte[] key) {
     try {
       String[] parts = pathOf(namespace, Source.ALIVE, key).split("/", 3);
@@ -84,9 +84,9 @@ final class KeyNames {
     return switch (source.layout()) {
       case GO_ZERO, GRPC ->
           List.of(service.equals(lastSegment(source.prefix())) ? source.prefix() : directory);
-      // A segment of the key may have dots itself, so the name does not tell where it is.
+      // A key segment may itself contain dots, so the directory cannot be derived from the name.
       case SKYDNS -> List.of(source.prefix());
-      // Any domain may come before the name.
+      // The name may be preceded by any domain.
       case GO_MICRO -> List.of(source.prefix(), directory);
       default -> List.of(directory);
     };
@@ -100,7 +100,7 @@ final class KeyNames {
     return path.substring(0, slash);
   }
 
-  /** go-micro 2.9 and 3 put a domain before the name; a name itself never has a slash. */
+  /** go-micro 2.9 and 3 put a domain before the name. The name itself never contains a slash. */
   private static String withoutDomain(String directory) throws MalformedException {
     String name = directory.substring(directory.lastIndexOf('/') + 1);
     if (name.isEmpty()) {
@@ -109,7 +109,10 @@ final class KeyNames {
     return name;
   }
 
-  /** Dubbo gives the directory of an application a key of its own. */
+  /**
+   * Returns the name in {@code NAME/ID}. Returns null for a bare name, because Dubbo creates a key
+   * for each application's directory.
+   */
   private static @Nullable String firstOfTwo(String path) throws MalformedException {
     if (!path.contains("/")) {
       return null;
@@ -126,7 +129,10 @@ final class KeyNames {
     return prefix.substring(prefix.lastIndexOf('/', end - 1) + 1, end);
   }
 
-  /** The other keys are directories, consumers, routing rules and configuration. */
+  /**
+   * Returns the interface of a provider key, or null for directories, consumers, routing rules and
+   * configuration.
+   */
   private static @Nullable String dubboInterface(String path) {
     String[] parts = path.split("/", -1);
     return parts.length == 3 && !parts[0].isEmpty() && parts[1].equals("providers")
@@ -134,12 +140,15 @@ final class KeyNames {
         : null;
   }
 
-  /** SkyDNS keeps its configuration and the reverse records beside the instances. */
+  /**
+   * Returns the domain name of a SkyDNS key, or null for the configuration and reverse records that
+   * share the prefix.
+   */
   private static @Nullable String domain(String path) throws MalformedException {
     if (path.equals("config") || path.startsWith("arpa/in-addr/") || path.startsWith("arpa/ip6/")) {
       return null;
     }
-    // CoreDNS reads all keys below a name's directory, also the one that is the directory itself.
+    // CoreDNS reads all keys under a name's directory, including the directory key itself.
     boolean isDirectory = path.length() > 1 && path.endsWith("/");
     String directory = isDirectory ? path.substring(0, path.length() - 1) : directory(path);
     List<String> labels = new ArrayList<>(List.of(directory.split("/", -1)));
@@ -147,7 +156,7 @@ final class KeyNames {
     return String.join(".", labels);
   }
 
-  /** Returns where the last segment of a key begins. */
+  /** Returns the offset of a key's last segment. */
   static int lastSegmentAt(byte[] key) {
     int start = key.length;
     while (start > 0 && key[start - 1] != '/') {

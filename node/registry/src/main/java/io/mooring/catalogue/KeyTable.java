@@ -6,10 +6,10 @@ import io.mooring.api.storage.tree.TreeReader;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Values by their keys in the store, within a limit of memory. For one thread. */
+/** A map from store keys to values, with a memory limit. Not thread-safe. */
 final class KeyTable<V> {
 
-  /** The heap of a small value, the header of its key and their place in the tree. */
+  /** The heap size of a small value, its key's array header and their tree entry. */
   private static final int FIXED_BYTES = 96;
 
   private final long maxBytes;
@@ -34,7 +34,10 @@ final class KeyTable<V> {
     return values.size() == 0;
   }
 
-  /** Adds or replaces a value. If it does not fit, the key has none, and the result is false. */
+  /**
+   * Adds or replaces a value. If it does not fit, this removes any previous value and returns
+   * false.
+   */
   boolean put(byte[] key, V value) {
     remove(key);
     if (bytes + sizeBytes(key, value) > maxBytes) {

@@ -1,6 +1,9 @@
 package io.mooring.catalogue;
 
-/** A key or its value does not decode. The message is the reason, and quotes neither. */
+/**
+ * Thrown when a key or its value cannot be decoded. The message gives the reason, and never quotes
+ * the key or the value.
+ */
 final class MalformedException extends Exception {
 
   private static final long serialVersionUID = 1;

@@ -3,30 +3,30 @@ package io.mooring.catalogue;
 import io.mooring.client.internal.NamespaceKeys;
 
 /**
- * The registry of one team: its services, their control keys, and whatever else a protocol stores
- * below its {@link #root}. Names of services are unique within it, and it has its own share of the
- * catalogue.
+ * A separate registry, typically for one team. It consists of services, their overrides, and
+ * anything else that an API stores under its {@link #root}. Service names are unique within a
+ * namespace, and each namespace has its own share of catalog memory.
  *
- * @param keys the directories in which its instances are stored, as the Java client knows them
+ * @param keys the directories that store its instances, as defined by the Java client
  */
 public record Namespace(NamespaceKeys keys) {
 
-  /** The directory of all namespaces but the default one. */
+  /** The parent directory of all namespaces except the default one. */
   public static final String DIRECTORY = NamespaceKeys.DIRECTORY;
 
-  /** The namespace of a request that names none. */
+  /** The namespace of a request that does not specify one. */
   public static final Namespace DEFAULT = new Namespace(NamespaceKeys.DEFAULT);
 
   /**
-   * Returns the namespace with a name.
+   * Returns the namespace with the given name.
    *
-   * @throws IllegalArgumentException unless the name is a label of DNS
+   * @throws IllegalArgumentException if the name is not a valid DNS label
    */
   public static Namespace of(String name) {
     return of(new NamespaceKeys(name));
   }
 
-  /** Returns the namespace below whose root a key is. */
+  /** Returns the namespace whose root contains the key. */
   public static Namespace ofKey(String key) {
     return of(NamespaceKeys.ofKey(key));
   }
@@ -35,7 +35,7 @@ public record Namespace(NamespaceKeys keys) {
     return keys.isDefault() ? DEFAULT : new Namespace(keys);
   }
 
-  /** Returns whether a namespace may have this name. */
+  /** Returns whether the text is a valid namespace name. */
   public static boolean isName(String text) {
     return NamespaceKeys.isName(text);
   }
@@ -48,7 +48,10 @@ public record Namespace(NamespaceKeys keys) {
     return keys.isDefault();
   }
 
-  /** Returns what its keys begin with, without a last slash; empty for the default namespace. */
+  /**
+   * Returns the namespace's key prefix, without a trailing slash. It is empty for the default
+   * namespace.
+   */
   public String root() {
     return keys.root();
   }

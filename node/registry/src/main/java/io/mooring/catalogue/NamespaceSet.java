@@ -4,9 +4,10 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The namespaces for which something holds, in bounded memory. Immutable.
+ * An immutable set of namespaces with bounded memory usage.
  *
- * @param overflowed whether there were too many to name, so that it may hold for any
+ * @param overflowed whether too many namespaces were added, in which case the set is treated as
+ *     containing every namespace
  */
 public record NamespaceSet(Set<Namespace> named, boolean overflowed) {
 

@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The API through which a member has registered an instance, and what that API keeps with it. In a
- * value these are {@link InstanceRecord#via} and its details.
+ * The API through which a member registered an instance, and the details that this API keeps with
+ * it. They are stored in the value as {@link InstanceRecord#via} and its details.
  */
 public final class Origin {
 
-  /** Of an instance that has written its key itself. */
+  /** The origin of an instance that wrote its own key. */
   static final Origin NONE = new Origin("", new byte[0]);
 
   private static final int SUMMARY_BYTES = 32;
@@ -24,7 +24,7 @@ public final class Origin {
 
   private final String via;
 
-  /** An object in UTF-8, which only that API understands; may be empty. */
+  /** A UTF-8 JSON object that only the registering API understands; may be empty. */
   private final byte[] json;
 
   private volatile @Nullable Object summary;
@@ -43,17 +43,17 @@ public final class Origin {
     return new Origin(via.intern(), details.length == 0 ? NONE.json : details);
   }
 
-  /** Returns a word such as {@code api}. */
+  /** Returns the name of the API, such as {@code api} for the JSON API. */
   public String via() {
     return via;
   }
 
-  /** Returns what the API keeps; parsed at each call. */
+  /** Returns the API-specific details. They are parsed on every call. */
   public JsonObject details() {
     return json.length == 0 ? new JsonObject() : JsonText.object(new String(json, UTF_8));
   }
 
-  /** Returns a small, immutable part of the {@link #details}, and keeps it for the next call. */
+  /** Returns a small, immutable summary of the {@link #details}, and caches it for later calls. */
   public <T> T summary(Class<T> type, Function<JsonObject, T> summarize) {
     Object known = summary;
     if (type.isInstance(known)) {
@@ -64,7 +64,7 @@ public final class Origin {
     return made;
   }
 
-  /** Estimates the heap that the details and their summary take. */
+  /** Estimates the heap size of the details and their summary. */
   int sizeBytes() {
     return json.length == 0 ? 0 : json.length + SUMMARY_BYTES;
   }

@@ -13,11 +13,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a member tests an instance.
+ * The definition of a probe: how a member connects to an instance to check its health.
  *
- * @param url with the scheme http, https, tcp, grpc or grpcs; for gRPC the path names the service
- * @param passes results in a row after which a check passes
- * @param failures results in a row after which it is critical
+ * @param url with the scheme http, https, tcp, grpc or grpcs; for gRPC, the path names the service
+ * @param passes the number of consecutive passes after which the check is passing
+ * @param failures the number of consecutive failures after which the check is critical
  */
 public record Probe(
     String url, long intervalMs, long timeoutMs, int passes, int failures, Options options) {
@@ -34,15 +34,15 @@ public record Probe(
   private static final int MAX_IN_A_ROW = 100;
   private static final String HOST_HEADER = "Host";
 
-  /** The names by which a host means itself. */
+  /** The names that a host uses to refer to itself. */
   private static final Set<String> OWN_HOST =
       Set.of("localhost", "127.0.0.1", "::1", "0.0.0.0", "::");
 
   /**
-   * The request of an HTTP probe, and TLS.
+   * The HTTP request and TLS options of a probe.
    *
-   * @param verify whether the JVM must trust the certificate, and that must name the host
-   * @param serverName replaces the host of the URL in TLS; may be empty
+   * @param verify whether the certificate must be trusted by the JVM and match the host name
+   * @param serverName overrides the URL's host name for TLS; may be empty
    */
   public record Options(
       String method,
@@ -55,7 +55,8 @@ public record Probe(
     public static final Options DEFAULT = new Options("GET", Map.of(), "", true, true, "");
 
     /**
-     * Throws {@link IllegalArgumentException} for what would not stay in its place in a request.
+     * Throws {@link IllegalArgumentException} for values that could inject data into the request or
+     * change its framing.
      */
     public Options {
       require(
@@ -74,7 +75,10 @@ public record Probe(
     }
   }
 
-  /** Throws {@link IllegalArgumentException} with the rule that an argument breaks. */
+  /**
+   * Validates the arguments, and throws an {@link IllegalArgumentException} that states the
+   * violated rule.
+   */
   public Probe {
     Endpoint target = Endpoint.parse(url);
     require(
@@ -101,15 +105,15 @@ public record Probe(
     }
   }
 
-  /** Returns the same probe of another URL. */
+  /** Returns a copy with a different URL and options. */
   public Probe at(String other, Options otherOptions) {
     return new Probe(other, intervalMs, timeoutMs, passes, failures, otherOptions);
   }
 
   /**
-   * Returns the probe that a member makes in place of a host. If the URL means that host itself, as
-   * {@code localhost} does, the member connects to the host's address. The server still gets the
-   * name of the URL, and its certificate must have that.
+   * Adapts a probe that the host at {@code address} would normally run itself. If the URL refers to
+   * the local host, as {@code localhost} does, the member connects to {@code address} instead. The
+   * server still receives the URL's original host name, and its certificate must match that name.
    */
   public Probe onBehalfOf(String address) {
     Endpoint named = target();
@@ -120,7 +124,7 @@ public record Probe(
     if (named.scheme().startsWith("http") && hostHeader() == null) {
       headers.put(HOST_HEADER, url.substring(authorityStart(), authorityEnd()));
     }
-    // An IPv6 address is no valid server name.
+    // An IPv6 address is not a valid TLS server name.
     boolean keepsName =
         named.scheme().endsWith("s") && options.serverName.isEmpty() && !named.host().contains(":");
     String serverName = keepsName ? named.host() : options.serverName;
@@ -130,7 +134,7 @@ public record Probe(
             options.method, headers, options.body, options.redirects, options.verify, serverName));
   }
 
-  /** Returns whether it is made {@link #onBehalfOf} the host to which it connects. */
+  /** Returns whether this probe was adapted by {@link #onBehalfOf}, based on its Host header. */
   public boolean isOnBehalfOfTarget() {
     String header = hostHeader();
     Endpoint named = header == null ? null : Endpoint.parse(header);
@@ -149,7 +153,7 @@ public record Probe(
         .orElse(null);
   }
 
-  /** Returns its URL with another host. */
+  /** Returns the URL with a different host. */
   public String urlAt(String host) {
     String authority = new Endpoint("", host, target().port()).address();
     return url.substring(0, authorityStart()) + authority + url.substring(authorityEnd());
@@ -167,12 +171,12 @@ public record Probe(
     return end;
   }
 
-  /** Returns where it connects. */
+  /** Returns the endpoint that the probe connects to. */
   public Endpoint target() {
     return Check.present(Endpoint.parse(url), "a checked URL");
   }
 
-  /** Returns the path and the query of the URL, with a leading slash. */
+  /** Returns the URL's path and query, with a leading slash. */
   public String path() {
     int fragment = url.indexOf('#');
     String path = url.substring(authorityEnd(), fragment < 0 ? url.length() : fragment);
@@ -180,7 +184,7 @@ public record Probe(
   }
 
   /**
-   * Reads the fields of a stored check.
+   * Parses the probe fields of a stored check.
    *
    * @throws IllegalArgumentException if they are malformed
    */
@@ -202,7 +206,10 @@ public record Probe(
         options.equals(Options.DEFAULT) ? Options.DEFAULT : options);
   }
 
-  /** Returns the fields of a stored check, without those that have their defaults. */
+  /**
+   * Returns the probe fields to store in a check, omitting optional fields that have their default
+   * values.
+   */
   public JsonObject toJson() {
     JsonObject json = new JsonObject().put("url", url).put("intervalMs", intervalMs);
     putUnless(json, "timeoutMs", timeoutMs, DEFAULT_TIMEOUT_MS);

@@ -8,33 +8,36 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A service that needs an operator's eye.
+ * A service that needs an operator's attention.
  *
- * @param tally its instances; none if it has vanished
- * @param example the instance that explains the problem best
- * @param unixMs when it vanished; otherwise 0
+ * @param tally the instance counts, which are zero if the service has vanished
+ * @param example the instance that best illustrates the problem
+ * @param unixMs when the service vanished, or 0 for other problems
  */
 public record Problem(ServiceName service, Kind kind, Tally tally, Instance example, long unixMs) {
 
-  /** For how long a service without instances is a problem; after that it counts as retired. */
+  /**
+   * How long a service without instances is reported as a problem. After that, it is considered
+   * retired.
+   */
   private static final long VANISHED_MS = TimeUnit.MINUTES.toMillis(15);
 
-  /** The worst first. */
+  /** Ordered by severity, worst first. */
   public enum Kind {
-    /** It has instances, and none of them is up. */
+    /** The service has instances, but none is up. */
     UNAVAILABLE,
-    /** It has lost its last instance lately. */
+    /** The service recently lost its last instance. */
     VANISHED,
-    /** Some of its instances are down. */
+    /** Some of the service's instances are down. */
     DEGRADED;
 
-    /** Returns the word in the API and in metrics. */
+    /** Returns the name used in the API and in metrics. */
     public String text() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** Returns the problems of all namespaces as a reader sees them, the worst first. */
+  /** Returns the problems in all namespaces that are visible through a selection, worst first. */
   public static List<Problem> allOf(CatalogueView view, Selection selection, long nowMs) {
     List<Problem> problems = new ArrayList<>();
     for (TreeCursor<Service> all = view.services().cursor(); all.next(); ) {

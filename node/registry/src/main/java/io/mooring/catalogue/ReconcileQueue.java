@@ -7,8 +7,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The instances whose keys may not yet agree with their control keys or TTL checks. Each is in it
- * at most once, so the catalogue's limit bounds it. Any thread.
+ * The instances whose keys may not yet reflect their overrides or expired TTL checks. Each instance
+ * is queued at most once, so the catalog's memory limit bounds the queue. Thread-safe.
  */
 public final class ReconcileQueue {
 
@@ -16,12 +16,12 @@ public final class ReconcileQueue {
   private final Set<InstanceName> queued = ConcurrentHashMap.newKeySet();
   private volatile Runnable listener = () -> {};
 
-  /** Sets what runs after an instance was added. It must return at once. */
+  /** Sets the listener that runs after an instance is added. It must return immediately. */
   public void setListener(Runnable listener) {
     this.listener = listener;
   }
 
-  /** Adds an instance at the end, unless it is in the queue. */
+  /** Appends an instance, unless it is already queued. */
   public void add(InstanceName instance) {
     if (queued.add(instance)) {
       order.add(instance);
@@ -29,7 +29,10 @@ public final class ReconcileQueue {
     }
   }
 
-  /** Removes the first instance; null if there is none. The caller reads its keys afterwards. */
+  /**
+   * Removes and returns the first instance, or null if the queue is empty. The caller must read the
+   * instance's keys after this call.
+   */
   public @Nullable InstanceName poll() {
     InstanceName first = order.poll();
     if (first != null) {

@@ -23,21 +23,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes an index match the store by reading the followed keys, for when their events are not known.
+ * Synchronizes an index with the store by scanning the followed keys. It is used when their events
+ * are unavailable.
  *
- * <p>It reads in slices, each from the newest state. So it needs no history and no pin, and a
- * compaction cannot disturb it. A key that changes meanwhile is corrected by its event, which the
- * catalogue applies afterwards.
+ * <p>The scan proceeds in slices, each read from the latest state. It therefore needs neither old
+ * revisions nor a pinned snapshot, and compaction cannot disrupt it. A key that changes during the
+ * scan is corrected by its event, which the catalog applies afterward.
  *
- * <p>Where not all instances may fit, the order decides which are left out. The namespace that asks
- * for the least goes first, and within a namespace the oldest key. So only the newest instances of
- * the largest namespaces are left out.
+ * <p>If not all instances fit, the insertion order determines which are omitted. The namespace that
+ * needs the least memory goes first, and within a namespace, the oldest key goes first. Only the
+ * newest instances of the largest namespaces are therefore omitted.
  */
 final class Reload {
 
   private static final int SLICE_KEYS = 1_000;
 
-  /** Roughly the heap of a key that waits for its turn, or of an instance, without their texts. */
+  /**
+   * The approximate heap overhead of a key being sorted, or of an instance, excluding
+   * variable-length data.
+   */
   private static final int FIXED_BYTES = 128;
 
   private final CatalogueIndex index;
@@ -47,14 +51,15 @@ final class Reload {
   private final long revision;
   private final long maxSortedBytes;
 
-  /** By namespace, the size of the keys of instances that the index lacks. */
+  /** The estimated size of the instances that are missing from the index, by namespace. */
   private final Map<Namespace, Long> missingBytes = new HashMap<>();
 
   /**
-   * Prepares one of the three kinds of reload.
+   * Prepares a {@link #load}, {@link #catchUp} or {@link #refill}.
    *
-   * @param revision one that the store has reached; all later events will be applied
-   * @param maxSortedBytes heap for putting keys in order; with less, it reads them more often
+   * @param revision a revision that the store has reached; all later events will be applied
+   *     afterward
+   * @param maxSortedBytes the heap budget for sorting keys; a smaller budget takes more scans
    */
   Reload(
       CatalogueIndex index,
@@ -70,7 +75,10 @@ final class Reload {
     this.maxSortedBytes = maxSortedBytes;
   }
 
-  /** Fills an index that has published nothing. Mostly all keys fit, and one pass is enough. */
+  /**
+   * Performs the initial load of an index that has not been published yet. Usually all keys fit,
+   * and one pass is enough.
+   */
   void load() {
     index.clear(revision); // an earlier attempt may have failed
     index.beginReload(revision);
@@ -92,7 +100,7 @@ final class Reload {
     }
   }
 
-  /** Finds all that has changed while events were missed. */
+  /** Applies everything that changed while events were being missed. */
   void catchUp() {
     index.beginReload(revision);
     removeAbsent();
@@ -111,7 +119,10 @@ final class Reload {
     addMissing(Long.MAX_VALUE);
   }
 
-  /** Adds the left-out instances that fit again. No event was missed, so readers lose nothing. */
+  /**
+   * Adds the omitted instances that now fit. No events were missed, so the change history remains
+   * complete.
+   */
   void refill() {
     NamespaceSet incomplete = index.shares().incomplete();
     index.shares().beginRefill();
@@ -125,7 +136,7 @@ final class Reload {
     addMissing(revision);
   }
 
-  /** Deletes the keys of the index that the store has lost. */
+  /** Removes indexed keys that no longer exist in the store. */
   private void removeAbsent() {
     inSlices(
         index.keys(),
@@ -142,7 +153,8 @@ final class Reload {
   }
 
   /**
-   * Adds missing instances, but leaves those that were written after a revision to their events.
+   * Adds the missing instances, except for those modified after {@code maxModRevision}, which are
+   * left to their events.
    */
   private void addMissing(long maxModRevision) {
     missingBytes.entrySet().stream()
@@ -178,7 +190,7 @@ final class Reload {
     } while (last != null && !isFull.getAsBoolean() && !stopped.getAsBoolean());
   }
 
-  /** A key with its age. */
+  /** A key and its create revision. */
   @SuppressWarnings("ArrayRecordComponent") // compared only by OLDEST_FIRST
   private record Aged(long createRevision, byte[] key) {
     static final Comparator<Aged> OLDEST_FIRST =
@@ -190,7 +202,7 @@ final class Reload {
     }
   }
 
-  /** Selects the oldest keys after a given one, as many as the heap for sorting holds. */
+  /** Selects the oldest keys after a given one, up to the heap budget for sorting. */
   private final class Oldest {
     private final @Nullable Aged after;
     private final NavigableSet<Aged> selected = new TreeSet<>(Aged.OLDEST_FIRST);
@@ -223,7 +235,7 @@ final class Reload {
       return keys;
     }
 
-    /** Returns the key after which a further selection begins; null if none is needed. */
+    /** Returns the key after which the next batch starts, or null if this batch is the last. */
     @Nullable Aged continuation() {
       return oldestDropped == null ? null : selected.last();
     }
@@ -236,7 +248,9 @@ final class Reload {
     }
   }
 
-  /** Reads one key with its payload; null if it is absent. */
+  /**
+   * Reads the latest version of a key, including its payload, or returns null if the key is absent.
+   */
   static @Nullable Version newestVersion(View store, byte[] key) {
     try (Snapshot snapshot = store.engine().snapshot()) {
       return snapshot.get(key, Long.MAX_VALUE, true);
@@ -259,7 +273,7 @@ final class Reload {
     }
   }
 
-  /** Visits the newest version of each key in some ranges. */
+  /** Visits the latest version of each key in the ranges. */
   private void scan(List<KeyRange> ranges, BiConsumer<byte[], VersionCursor> visitor) {
     for (KeyRange range : ranges) {
       byte[] from = range.from();

@@ -25,15 +25,16 @@ public final class Retention {
   private static final int GRACE_PERIODS_PER_RETENTION = 7;
 
   /**
-   * The marks that had expired at one moment. Immutable.
+   * An immutable description of which marks had expired at a point in time.
    *
    * @param revision all marks up to this revision have expired
-   * @param inheritedRevision marks up to this revision have expired if their time is old enough
-   * @param time the latest time that is old enough
+   * @param inheritedRevision marks up to this revision have expired if their stored time is old
+   *     enough
+   * @param time the latest stored time that is old enough
    */
   public record Cutoff(long revision, long inheritedRevision, Instant time) {
 
-    /** Returns whether the mark in a key has expired. */
+    /** Returns whether a mark has expired, given its key's mod revision and its stored time. */
     public boolean covers(long modRevision, Instant mark) {
       return modRevision <= revision || (modRevision <= inheritedRevision && !mark.isAfter(time));
     }
@@ -45,7 +46,7 @@ public final class Retention {
   private final LongSupplier nowNs;
   private final LongSupplier unixMs;
 
-  /** The observations of the last period, oldest first. */
+  /** The observations within the last retention period, oldest first. */
   private final Deque<Observation> recent = new ArrayDeque<>();
 
   private @Nullable Observation first;
@@ -59,8 +60,9 @@ public final class Retention {
   }
 
   /**
-   * Records that the store has reached a revision, and returns what has expired. Call it before
-   * each sweep, and after one that has written marks. Each call uses a few bytes for one period.
+   * Records that the store has reached a revision, and returns the current cutoff. Call this before
+   * each sweep, and after any sweep that wrote marks. Each call retains a few bytes for one
+   * retention period.
    */
   public Cutoff observe(long revision) {
     Observation now = new Observation(revision, nowNs.getAsLong(), unixMs.getAsLong());

@@ -13,7 +13,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The instances that a reader asks for, among those whose keys it may read. Immutable. */
+/**
+ * An immutable filter that selects the instances that match a query and whose keys the user may
+ * read.
+ */
 public final class Selection {
 
   private final Predicate<KeyRange> readable;
@@ -24,26 +27,29 @@ public final class Selection {
     this.conditions = conditions;
   }
 
-  /** Selects all instances with readable keys. */
+  /** Selects all instances whose keys are readable. */
   public static Selection of(Predicate<KeyRange> readable) {
     return new Selection(readable, List.of());
   }
 
-  /** Narrows it down. */
+  /** Returns a selection with an additional condition. */
   public Selection and(Predicate<Instance> condition) {
     List<Predicate<Instance>> all = new ArrayList<>(conditions);
     all.add(condition);
     return new Selection(readable, all);
   }
 
-  /** Narrows it down to instances with an entry in their metadata. */
+  /** Restricts the selection to instances that have the given metadata entry. */
   public Selection withMetadata(String key, String value) {
     byte[] keyBytes = key.getBytes(UTF_8);
     byte[] valueBytes = value.getBytes(UTF_8);
     return and(instance -> instance.hasMetadata(keyBytes, valueBytes));
   }
 
-  /** Narrows it down to instances that have a text in their id, endpoints, version or metadata. */
+  /**
+   * Restricts the selection to instances whose ID, endpoints, version or metadata values contain
+   * the text, ignoring case.
+   */
   public Selection containing(String text) {
     Predicate<String> found = contains(text);
     return and(
@@ -53,13 +59,13 @@ public final class Selection {
                 || instance.metadata().values().stream().anyMatch(found));
   }
 
-  /** Returns the test of whether a text contains a part, in any case. */
+  /** Returns a predicate that tests for a substring, ignoring case. */
   public static Predicate<String> contains(String part) {
     String lower = part.toLowerCase(Locale.ROOT);
     return text -> text.toLowerCase(Locale.ROOT).contains(lower);
   }
 
-  /** Returns whether the reader may read a key. */
+  /** Returns whether the user may read a key. */
   public boolean mayRead(byte[] key) {
     return readable.test(new KeyRange(key, null, true));
   }
@@ -78,14 +84,17 @@ public final class Selection {
     return true;
   }
 
-  /** One check serves most readers, who may read a whole directory or nothing in it. */
+  /**
+   * Checks the service's whole key range in one step. This suffices for most users, who can read
+   * either all of a directory or none of it.
+   */
   private boolean mayReadAll(Service service) {
     PersistentTree<Instance> all = service.instances();
     byte[] end = KeyRange.successor(all.valueAt(all.size() - 1).key());
     return readable.test(new KeyRange(all.valueAt(0).key(), end, false));
   }
 
-  /** Visits the selected instances of a service, in the order of their keys. */
+  /** Visits the selected instances of a service, in key order. */
   public void forEach(Service service, Consumer<Instance> visitor) {
     boolean allReadable = mayReadAll(service);
     for (TreeCursor<Instance> all = service.instances().cursor(); all.next(); ) {
@@ -105,7 +114,7 @@ public final class Selection {
     return conditions.isEmpty() && mayReadAll(service);
   }
 
-  /** Counts the selected instances of some services. */
+  /** Counts the selected instances of several services. */
   public Tally count(Iterable<Service> services) {
     Tally sum = new Tally();
     services.forEach(service -> sum.addAll(count(service)));
@@ -123,10 +132,10 @@ public final class Selection {
   }
 
   /**
-   * Returns a change as this reader sees it, or null. An instance that enters the selection
-   * arrives, and one that drops out of it leaves.
+   * Returns a change as seen through this selection, or null if it is not visible. An instance that
+   * starts matching appears as an arrival, and one that stops matching as a departure.
    *
-   * @param service the only one of interest in the namespace; null for all
+   * @param service the only service of interest in the namespace, or null for all
    */
   public @Nullable Change view(Change change, Namespace namespace, @Nullable String service) {
     if (!namespace.equals(change.service().namespace())

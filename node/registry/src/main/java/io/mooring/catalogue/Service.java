@@ -13,13 +13,13 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The instances that have one name, whatever their frameworks are. Immutable.
+ * All instances that share a service name, regardless of framework. Immutable.
  *
- * @param revision that of the last change of an instance, departures included; for a service that
- *     has not changed since, that at which the store was read
- * @param instances of any status, by their keys in the store
- * @param up those that take traffic, by their keys in the store
- * @param tally their numbers by status and by framework
+ * @param revision the revision of the last instance change, including departures. If the service
+ *     has not changed since it was loaded, this is the revision of the load.
+ * @param instances all instances in any status, by store key
+ * @param up the instances that are up, by store key
+ * @param tally the instance counts by status and by framework
  */
 public record Service(
     ServiceName fullName,
@@ -28,36 +28,42 @@ public record Service(
     PersistentTree<Instance> up,
     Tally tally) {
 
-  /** Returns its name within its namespace. */
+  /** Returns the name without the namespace. */
   public String name() {
     return fullName.name();
   }
 
-  /** Returns its instances of any status, in the order of their keys. */
+  /** Returns all instances in any status, in key order. */
   public Iterable<Instance> allInstances() {
     return TreeValues.of(instances::cursor);
   }
 
   /**
-   * Returns the instances that take traffic, in the order of their keys. Nothing is copied: {@code
-   * get} costs O(log n), so a reader can pick a few of very many.
+   * Returns the instances that are up, in key order. The list is a view, not a copy, and {@code
+   * get} takes O(log n), so a caller can cheaply pick a few instances from a very large service.
    */
   public List<Instance> upInstances() {
     return new Slice(up, 0, (int) up.size());
   }
 
-  /** Like {@link #upInstances()}, for the keys in a range such as a prefix. */
+  /** Like {@link #upInstances()}, but restricted to a key range, such as a prefix. */
   public List<Instance> upInstances(KeyRange keys) {
     byte[] to = keys.point() ? KeyRange.successor(keys.from()) : keys.to();
     return new Slice(up, up.rank(keys.from()), (int) up.count(keys.from(), to));
   }
 
-  /** Returns the instances with an id: one, unless it is registered under several prefixes. */
+  /**
+   * Returns the instances with the given ID. There is at most one, unless the ID is registered
+   * under several prefixes.
+   */
   public List<Instance> withId(String id) {
     return withId(instances, id);
   }
 
-  /** Looks for the id in each directory that has an instance; a service has very few. */
+  /**
+   * Looks up the ID in each directory that contains an instance. A service has very few such
+   * directories.
+   */
   static List<Instance> withId(TreeReader<Instance> instances, String id) {
     List<Instance> found = new ArrayList<>();
     byte[] from = new byte[0];
@@ -73,7 +79,7 @@ public record Service(
         if (named != null) {
           found.add(named);
         }
-        // Of SkyDNS, the directory itself may be an instance, which is known by its address.
+        // In SkyDNS, the directory key itself may be an instance, whose ID is its address.
         boolean isDirectory = rest.key().length == directory.size();
         if (isDirectory && rest.value().id().equals(id)) {
           found.add(rest.value());

@@ -4,10 +4,12 @@ import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeEditor;
 import org.jspecify.annotations.Nullable;
 
-/** Changes a {@link Service}, copying only the paths of its trees that it touches. */
+/** Builds a modified {@link Service}, copying only the tree paths that it changes. */
 final class ServiceEditor {
 
-  /** The heap of a service without its instances: mostly the first leaf of each of its trees. */
+  /**
+   * The heap size of a service without its instances, which is mostly the first leaf of each tree.
+   */
   private static final int FIXED_BYTES = 1_536;
 
   private final ServiceName name;
@@ -16,7 +18,7 @@ final class ServiceEditor {
   private final Tally tally;
   private long revision;
 
-  /** Begins with a service, or with no instances. */
+  /** Starts from an existing service, or from an empty one if {@code from} is null. */
   ServiceEditor(ServiceName name, @Nullable Service from) {
     this.name = from == null ? name : from.fullName();
     instances = (from == null ? PersistentTree.<Instance>empty() : from.instances()).edit();
@@ -25,7 +27,7 @@ final class ServiceEditor {
     revision = from == null ? 0 : from.revision();
   }
 
-  /** Estimates the heap of a service without its instances. */
+  /** Estimates the heap size of a service without its instances. */
   static int sizeBytes(ServiceName name) {
     return FIXED_BYTES + 2 * name.key().length;
   }
@@ -56,7 +58,7 @@ final class ServiceEditor {
     tally.add(instance, -1);
   }
 
-  /** Ends the editing. Returns null if no instance is left. */
+  /** Finishes editing and returns the service, or null if it has no instances left. */
   @Nullable Service freeze() {
     return instances.size() == 0
         ? null

@@ -9,20 +9,27 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The name of a service, which is unique within its namespace.
+ * The namespace-qualified name of a service.
  *
- * @param ofNodes whether its instances are the {@link Nodes} of the namespace
+ * @param ofNodes whether this is the pseudo-service whose instances are the namespace's {@link
+ *     Nodes}
  */
 public record ServiceName(Namespace namespace, String name, boolean ofNodes) {
 
-  /** No name has a control character, so all of the default namespace sort after this one. */
+  /**
+   * Delimits the namespace in a {@link #key}. Names cannot contain control characters, so all keys
+   * of the default namespace sort after it.
+   */
   private static final String MARK = "\1";
 
   public ServiceName(Namespace namespace, String name) {
     this(namespace, name, false);
   }
 
-  /** Returns the name under which a namespace has its nodes. It equals that of no service. */
+  /**
+   * Returns the name of the pseudo-service that contains a namespace's nodes. It never equals the
+   * name of a real service.
+   */
   public static ServiceName nodesOf(Namespace namespace) {
     return new ServiceName(namespace, "nodes", true);
   }
@@ -32,7 +39,7 @@ public record ServiceName(Namespace namespace, String name, boolean ofNodes) {
     return new ServiceName(Namespace.DEFAULT, name);
   }
 
-  /** Returns its place among the services of a view, where those of a namespace stand together. */
+  /** Returns this name's key in a view's service tree. The keys of one namespace are contiguous. */
   public byte[] key() {
     return (namespace.isDefault() ? name : MARK + namespace.name() + MARK + name).getBytes(UTF_8);
   }
@@ -42,25 +49,25 @@ public record ServiceName(Namespace namespace, String name, boolean ofNodes) {
     return new ServiceName(namespace, name.toLowerCase(Locale.ROOT), ofNodes);
   }
 
-  /** Returns its place in a tree where the names stand together that differ only in case. */
+  /** Returns a tree key under which names that differ only in case are contiguous. */
   byte[] spellingKey() {
     return new ServiceName(namespace, folded().name + '\0' + name).key();
   }
 
-  /** Returns the range of the {@link #spellingKey}s of this name in any case. */
+  /** Returns the range that covers the {@link #spellingKey}s of all case variants of this name. */
   KeyRange spellingKeys() {
     return KeyRange.ofPrefix(
         ByteString.copyFrom(new ServiceName(namespace, folded().name + '\0').key()));
   }
 
-  /** Returns the range of the {@link #key}s of a namespace. */
+  /** Returns the range that covers the {@link #key}s of all services in a namespace. */
   static KeyRange keysOf(Namespace namespace) {
     return namespace.isDefault()
         ? new KeyRange(new byte[] {' '}, null, false)
         : KeyRange.ofPrefix(ByteString.copyFrom(new ServiceName(namespace, "").key()));
   }
 
-  /** Returns whether a text can be the name of a service, or the id of an instance, in a key. */
+  /** Returns whether the text is valid as a service name or instance ID in a key. */
   public static boolean isSegment(String text) {
     boolean hasSurrogate = false;
     for (int i = 0; i < text.length(); i++) {
@@ -74,14 +81,18 @@ public record ServiceName(Namespace namespace, String name, boolean ofNodes) {
   }
 
   /**
-   * Returns the prefix of those keys of a source that may belong to this service, and then any
-   * narrower prefix that has some of them, for a reader who may not read the first.
+   * Returns the prefix that covers all of a source's keys that may belong to this service. It is
+   * followed by any narrower prefix that covers some of them, for a user who may not read the
+   * first.
    */
   public List<String> prefixesIn(Source source) {
     return KeyNames.prefixesOf(source, name).stream().map(namespace.root()::concat).toList();
   }
 
-  /** Returns the narrowest of {@link #prefixesIn}, by which its watchers differ from others. */
+  /**
+   * Returns the narrowest of {@link #prefixesIn}, which distinguishes this service's watchers from
+   * others.
+   */
   public String prefixIn(Source source) {
     List<String> prefixes = prefixesIn(source);
     return prefixes.get(prefixes.size() - 1);

@@ -4,34 +4,35 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Divides the memory for instances among the namespaces. No namespace takes memory away from
- * another, and none takes the last of it.
+ * Divides the catalog's instance memory among namespaces. A namespace never evicts another's
+ * instances, and cannot use up all of the memory.
  *
  * <pre>
- *   |◄──────────── pool: first come, first served ────────────►|◄─ reserve ─►|
+ *  |◄──────────── pool: first come, first served ────────────►|◄─ reserve ─►|
  * </pre>
  *
- * <p>What a namespace gains while the pool is used up, it has <i>borrowed</i> from the reserve. It
- * may borrow only in proportion to what stays free. So a namespace that runs away stops with a part
- * of the reserve, and every other can still grow, however large it is. All debts end when the pool
- * has free memory again.
+ * <p>Once the pool is exhausted, a namespace grows by <i>borrowing</i> from the reserve. It may
+ * borrow only in proportion to the memory that remains free. A runaway namespace is therefore
+ * stopped after taking part of the reserve, and every other namespace can still grow, however large
+ * it is. All debts are cleared when the pool has free memory again.
  *
- * <p>For one thread; a {@link Snapshot} is for any.
+ * <p>Not thread-safe, but any thread may use a {@link Snapshot}.
  */
 public final class Shares {
 
   /**
-   * Why a namespace grows. Each kind goes further than the one before, so that what was admitted is
-   * also listed, and what is listed stays so when its status changes.
+   * The reason why a namespace grows. Each kind has a higher limit than the previous one, so that
+   * an admitted registration is also listed, and a listed instance stays listed when its status
+   * changes.
    */
   enum Growth {
-    /** A door asks before it stores a registration. One namespace gets 1/2 of the reserve. */
+    /** An API is about to store a registration. One namespace can use up to 1/2 of the reserve. */
     REGISTRATION(1),
 
-    /** A key of a further instance is stored. One namespace gets 2/3 of the reserve. */
+    /** A new instance's key has been stored. One namespace can use up to 2/3 of the reserve. */
     ARRIVAL(2),
 
-    /** A listed instance becomes larger. One namespace gets 4/5 of the reserve. */
+    /** A listed instance grows. One namespace can use up to 4/5 of the reserve. */
     CHANGE(4);
 
     private final int borrowedPerFreeByte;
@@ -51,12 +52,12 @@ public final class Shares {
   }
 
   /**
-   * The shares in one view.
+   * The state of the shares in one view.
    *
-   * @param freeBytes of the pool and the reserve together
-   * @param incomplete the namespaces of which instances are left out
-   * @param refillCount how often the catalogue has looked for left-out instances that fit again. It
-   *     tells apart two views with one revision
+   * @param freeBytes the free memory in the pool and the reserve combined
+   * @param incomplete the namespaces that have omitted instances
+   * @param refillCount how many times the catalog has looked for omitted instances that now fit. It
+   *     distinguishes two views with the same revision.
    */
   public record Snapshot(
       long freeBytes,
@@ -68,12 +69,12 @@ public final class Shares {
     static final Snapshot UNLIMITED =
         new Snapshot(Long.MAX_VALUE, 0, Map.of(), NamespaceSet.EMPTY, 0);
 
-    /** Returns whether the pool is used up. */
+    /** Returns whether the pool is exhausted. */
     public boolean isOnReserve() {
       return freeBytes < reserveBytes;
     }
 
-    /** Returns whether registrations of so many bytes fit the share of a namespace. */
+    /** Returns whether registrations of this total size fit in a namespace's share. */
     boolean admits(Namespace namespace, long bytes) {
       long borrowed = borrowedBytes.getOrDefault(namespace, 0L);
       return Growth.REGISTRATION.fits(bytes, freeBytes, reserveBytes, borrowed);
@@ -100,7 +101,7 @@ public final class Shares {
         : growth.fits(bytes, freeBytes(), reserveBytes, borrowed.getOrDefault(namespace, 0L));
   }
 
-  /** Records that a namespace has grown, or for a negative number that it has shrunk. */
+  /** Records that a namespace has grown, or shrunk if {@code bytes} is negative. */
   void add(Namespace namespace, long bytes) {
     long excessBefore = excessBytes();
     usedBytes += bytes;
@@ -122,14 +123,17 @@ public final class Shares {
   }
 
   /**
-   * Begins a load in the order of the keys, which does not tell which namespace came last. Until it
-   * ends, only the sum of all namespaces is limited.
+   * Starts a load in key order, which does not reveal which namespace grew last. Until {@link
+   * #endUnordered}, only the total of all namespaces is limited.
    */
   void beginUnordered() {
     unordered = true;
   }
 
-  /** Ends such a load, and divides what is borrowed by the sizes of the namespaces. */
+  /**
+   * Ends a load in key order, and attributes the borrowed memory to the namespaces in proportion to
+   * their sizes.
+   */
   void endUnordered() {
     unordered = false;
     borrowed.clear();
@@ -147,7 +151,7 @@ public final class Shares {
     return incomplete;
   }
 
-  /** Counts all namespaces as complete, before the left-out keys are put again. */
+  /** Marks all namespaces as complete, because the omitted keys are about to be put again. */
   void beginRefill() {
     incomplete = NamespaceSet.EMPTY;
     refillCount++;

@@ -3,8 +3,8 @@ package io.mooring.catalogue;
 import io.mooring.config.catalogue.Source;
 
 /**
- * A key under a followed prefix whose name or value does not decode.
+ * A key under a followed prefix whose name or value cannot be decoded.
  *
- * @param reason what is wrong, in a few words; it never quotes the value
+ * @param reason a short description of the problem, which never quotes the value
  */
 public record Skipped(Source source, long modRevision, String reason) {}

@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The followed prefixes, also below the root of each namespace. Of two that a key has, the longer
- * one counts. Immutable.
+ * Matches keys against the followed prefixes, both at the top level and under each namespace's
+ * root. The longest matching prefix wins. Immutable.
  */
 final class Sources {
 
@@ -42,14 +42,17 @@ final class Sources {
     return prefix.length() > outer.length() && prefix.startsWith(outer);
   }
 
-  /** Returns the source of a key, or null. The apply thread asks this of every changed key. */
+  /**
+   * Returns the source that a key belongs to, or null. The apply thread calls this for every
+   * changed key.
+   */
   @Nullable Source of(byte[] key) {
     Source plain = at(key, 0);
     int root = plain == null ? rootBytes(key) : 0;
     return root == 0 ? plain : at(key, root);
   }
 
-  /** Returns the namespace of a key that has a source. */
+  /** Returns the namespace of a key, which must belong to a source. */
   Namespace namespaceOf(byte[] key) {
     return at(key, 0) != null ? Namespace.DEFAULT : Namespace.ofKey(new String(key, UTF_8));
   }
@@ -67,7 +70,10 @@ final class Sources {
     return null;
   }
 
-  /** Most keys differ in the first two bytes, before a vectorized comparison has begun. */
+  /**
+   * Uses a plain loop, because most keys differ within the first two bytes, before a vectorized
+   * comparison would pay off.
+   */
   private static boolean hasAt(byte[] key, int offset, byte[] prefix) {
     if (key.length - offset < prefix.length) {
       return false;
@@ -80,7 +86,7 @@ final class Sources {
     return true;
   }
 
-  /** Returns disjoint ranges with all followed keys. */
+  /** Returns disjoint ranges that cover all followed keys. */
   List<KeyRange> ranges() {
     return ranges;
   }

@@ -2,7 +2,10 @@ package io.mooring.catalogue;
 
 import io.mooring.client.internal.InstanceRecord;
 
-/** The state of an instance, named as by the Java client. Only {@link #UP} takes traffic. */
+/**
+ * The status of an instance, with the same names as in the Java client. Only {@link #UP} instances
+ * receive traffic.
+ */
 public enum Status {
   UP,
   STARTING,

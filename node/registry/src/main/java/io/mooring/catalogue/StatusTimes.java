@@ -4,12 +4,14 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/** Since when the instances that are not up have had their status, as far as a history tells. */
+/**
+ * Determines from the change history when each instance that is not up entered its current status.
+ */
 public final class StatusTimes {
 
   private final Map<InstanceName, Long> unixMs = new HashMap<>();
 
-  /** Reads the part of a history that has no gaps. */
+  /** Scans the part of the history that has no gaps. */
   public StatusTimes(History history) {
     for (long next = history.firstAfter(history.completeAfter()); next < history.end(); next++) {
       Change change = history.get(next);
@@ -24,7 +26,10 @@ public final class StatusTimes {
     }
   }
 
-  /** Returns when this member saw an instance get its status; empty if that was too long ago. */
+  /**
+   * Returns when this member saw the instance enter its status, or empty if that predates the
+   * history.
+   */
   public OptionalLong unixMs(ServiceName service, Instance instance) {
     Long since = unixMs.get(new InstanceName(service, instance.id()));
     return since == null ? OptionalLong.empty() : OptionalLong.of(since);

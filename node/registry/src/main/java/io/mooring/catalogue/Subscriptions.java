@@ -10,18 +10,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wakes the watchers that a change concerns, and no others. Each watcher subscribes to one
- * <i>subject</i>, such as a service, a node or a namespace. A change is examined once, however many
- * watchers there are.
+ * Notifies only the watchers that a change affects. Each watcher subscribes to one <i>subject</i>,
+ * such as a service, a node or a namespace. Each change is examined once, regardless of the number
+ * of watchers.
  *
- * <p>Confined to one loop, which it does not wake while it has no subscription.
+ * <p>Confined to one event loop, which is not woken while there are no subscriptions.
  */
 public final class Subscriptions {
 
-  /** Names what a change of an instance or of a node concerns. */
+  /** Maps an instance or node change to the subjects that it affects. */
   @FunctionalInterface
   public interface Subjects {
-    /** Returns values that are compared with {@code equals}; null if it may concern anything. */
+    /**
+     * Returns the affected subjects, which are compared with {@code equals}, or null if the change
+     * may affect any subject.
+     */
     @Nullable Collection<?> of(Change change);
   }
 
@@ -33,9 +36,9 @@ public final class Subscriptions {
   private long revision;
 
   /**
-   * Creates those of a loop, for as long as the catalogue lives.
+   * Creates the subscriptions of one event loop, which last for the lifetime of the catalog.
    *
-   * @param gatherNs changes that follow each other faster share a wake-up
+   * @param gatherNs changes within this interval are coalesced into one notification
    */
   public Subscriptions(CatalogueReader catalogue, Loop loop, long gatherNs, Subjects subjects) {
     this.catalogue = catalogue;
@@ -46,9 +49,7 @@ public final class Subscriptions {
     instances.onChange(loop, gatherNs, this::dispatch);
   }
 
-  /**
-   * Runs a task after each change of a subject that is later than the present {@link #revision}.
-   */
+  /** Runs a task whenever a subject changes after the current {@link #revision}. */
   public Subscription add(Object subject, Runnable task) {
     if (bySubject.isEmpty()) {
       instances.resume();
@@ -62,7 +63,10 @@ public final class Subscriptions {
     return subscription;
   }
 
-  /** Returns the revision up to which the changes are examined, while there is a subscription. */
+  /**
+   * Returns the revision up to which changes have been examined. Valid only while there is a
+   * subscription.
+   */
   public long revision() {
     return revision;
   }
@@ -79,13 +83,13 @@ public final class Subscriptions {
     dispatch.due.forEach(Subscription::wake);
   }
 
-  /** The watch of one subject. */
+  /** One watcher's subscription to a subject. */
   public final class Subscription {
     private final Object subject;
     private final Runnable task;
     private final CatalogueCursor cursor = new CatalogueCursor(catalogue);
 
-    /** No examined change from this position on concerns it. */
+    /** No examined change at or after this position affects the subscription. */
     private long unconcernedFrom = instances.position();
 
     private boolean closed;
@@ -96,9 +100,10 @@ public final class Subscriptions {
     }
 
     /**
-     * Returns its cursor, for a watcher that needs the changes themselves. That has no place at
-     * first. It skips what is known to concern only others, so it does not fall out of the history
-     * while its watcher sleeps; call this before each delivery.
+     * Returns the subscription's cursor, for a watcher that needs the changes themselves. The
+     * cursor is initially unpositioned. Call this before each delivery: it skips the changes that
+     * are known to affect only other subjects, so that the cursor does not fall out of the history
+     * while its watcher is idle.
      */
     public CatalogueCursor cursor() {
       skipUnconcernedBefore(instances.position());
@@ -117,7 +122,7 @@ public final class Subscriptions {
       }
     }
 
-    /** Ends the wake-ups. Further calls have no effect. */
+    /** Stops the notifications. Idempotent. */
     public void close() {
       closed = true;
       Set<Subscription> others = bySubject.get(subject);
@@ -130,11 +135,13 @@ public final class Subscriptions {
     }
   }
 
-  /** Finds the subscriptions that the changes of one view concern. */
+  /** Collects the subscriptions that are affected by the changes in one view. */
   private final class Dispatch implements CatalogueCursor.Follower {
     final Set<Subscription> due = new LinkedHashSet<>();
 
-    /** Those of a subject that changes often are visited once. */
+    /**
+     * Ensures that each subject's subscriptions are visited once, even if it changed many times.
+     */
     private final Set<Object> seen = new HashSet<>();
 
     /** The position before this dispatch. */

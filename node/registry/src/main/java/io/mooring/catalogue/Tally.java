@@ -4,7 +4,7 @@ import io.mooring.config.catalogue.Layout;
 import java.util.Arrays;
 import java.util.List;
 
-/** Counts instances by status and by framework. That of a {@link Service} never changes. */
+/** Instance counts by status and by framework. The tally of a {@link Service} is never modified. */
 public final class Tally {
 
   private static final List<Layout> LAYOUTS = List.of(Layout.values());
@@ -25,7 +25,7 @@ public final class Tally {
     return new Tally(byStatus.clone(), byLayout.clone());
   }
 
-  @SuppressWarnings("EnumOrdinal") // never stored
+  @SuppressWarnings("EnumOrdinal") // ordinals are never persisted
   void add(Instance instance, int count) {
     byStatus[instance.status().ordinal()] += count;
     byLayout[instance.layout().ordinal()] += count;
@@ -36,7 +36,6 @@ public final class Tally {
     Arrays.setAll(byLayout, i -> byLayout[i] + other.byLayout[i]);
   }
 
-  /** Returns the number of all instances. */
   public int total() {
     int total = 0;
     for (int count : byStatus) {
@@ -45,14 +44,14 @@ public final class Tally {
     return total;
   }
 
-  /** Returns the number of instances with a status. */
-  @SuppressWarnings("EnumOrdinal") // never stored
+  /** Returns the number of instances with the given status. */
+  @SuppressWarnings("EnumOrdinal") // ordinals are never persisted
   public int with(Status status) {
     return byStatus[status.ordinal()];
   }
 
-  /** Returns the frameworks that have an instance. */
-  @SuppressWarnings("EnumOrdinal") // never stored
+  /** Returns the frameworks that have at least one instance. */
+  @SuppressWarnings("EnumOrdinal") // ordinals are never persisted
   public List<Layout> layouts() {
     return LAYOUTS.stream().filter(layout -> byLayout[layout.ordinal()] > 0).toList();
   }

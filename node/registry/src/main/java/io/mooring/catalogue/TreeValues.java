@@ -16,7 +16,7 @@ final class TreeValues<V> implements Iterator<V> {
     this.hasNext = cursor.next();
   }
 
-  /** Returns values that can be iterated any number of times, each with a new cursor. */
+  /** Returns an iterable that opens a new cursor for each iteration. */
   static <V> Iterable<V> of(Supplier<TreeCursor<V>> cursors) {
     return () -> new TreeValues<>(cursors.get());
   }

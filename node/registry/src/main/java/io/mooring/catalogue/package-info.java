@@ -1,10 +1,10 @@
 /**
- * The catalogue: the services and instances that programs have registered in the store, decoded
- * from the layouts of their frameworks into one model.
+ * The service catalog: an in-memory index of the services and instances that applications have
+ * registered in the store, decoded from each framework's layout into one model.
  *
- * <p>One thread follows the keys and publishes immutable {@link
- * io.mooring.catalogue.CatalogueView}s, which any thread reads without a lock. The catalogue only
- * reads the store, and never checks permissions.
+ * <p>Start with {@link io.mooring.catalogue.Catalogue}. A single thread follows the registry keys
+ * and publishes immutable {@link io.mooring.catalogue.CatalogueView}s, which any thread can read
+ * without locking. The catalog only reads the store, and never checks permissions.
  *
  * <p>Internal: not a supported API.
  */

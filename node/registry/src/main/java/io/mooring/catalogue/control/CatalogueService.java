@@ -25,19 +25,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * What the catalogue's API needs of the member: who may read or write which keys, and the time of
- * leases.
+ * Provides the catalog API with authentication, key permission checks and remaining lease times.
  *
- * <p>One for each client loop, and confined to it.
+ * <p>One instance per client event loop, and confined to it.
  */
 public final class CatalogueService {
 
-  /** A list does not wait longer for the leader; it then goes without the times of leases. */
+  /**
+   * How long a list request waits for the leader before it responds without remaining lease times.
+   */
   private static final long LEADER_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long LOGIN_WAIT_NS = TimeUnit.SECONDS.toNanos(15);
 
-  /** Questions of one list that are on their way to the leader, beside the renewals of clients. */
+  /**
+   * The maximum number of concurrent queries to the leader per list request. They compete with
+   * client renewals.
+   */
   private static final int PARALLEL_QUESTIONS = 16;
 
   private static final Access SOME_KEY = Access.reading(new KeyRange(new byte[1], null, true));
@@ -58,7 +62,7 @@ public final class CatalogueService {
     this.leases = leases;
   }
 
-  /** A caller, and the state of this member in which it was authorized. Any thread. */
+  /** An authenticated caller, and the member's view in which it was authorized. Thread-safe. */
   public static final class Reader {
 
     private final Caller caller;
@@ -69,7 +73,7 @@ public final class CatalogueService {
       this.view = view;
     }
 
-    /** Returns the name of its user; empty while authentication is off. */
+    /** Returns the user name, which is empty if authentication is disabled. */
     public String user() {
       return caller.user();
     }
@@ -80,20 +84,24 @@ public final class CatalogueService {
       return !auth.enabled() || Authorizer.check(auth, caller, Access.reading(keys)) == null;
     }
 
-    /** Returns the state, for the TTLs of leases. */
+    /** Returns the member's view, for looking up lease TTLs. */
     public View view() {
       return view;
     }
   }
 
-  /** Authenticates a caller that reads. Any user may; it sees what it has permissions for. */
+  /**
+   * Authenticates a caller for reading. Any user is accepted, but sees only the keys that it may
+   * read.
+   */
   public Future<Reader> reader(CallContext context) {
     View view = consensus.view();
     return access
         .callerWith(context, view, Access.need(Access.Need.USER))
         .map(
             caller -> {
-              // An outdated token may read nothing. That must be an error, not an empty list.
+              // A token with an old auth revision can read nothing. Report an error rather than an
+              // empty list.
               if (Authorizer.check(view.auth(), caller, SOME_KEY) == EtcdError.OLD_AUTH_REVISION) {
                 throw EtcdError.OLD_AUTH_REVISION.exception();
               }
@@ -102,10 +110,11 @@ public final class CatalogueService {
   }
 
   /**
-   * Returns the reader of a stream with the permissions that its user has now. A password is
-   * checked again, but a stream may outlive its token.
+   * Refreshes a stream's reader with the user's current permissions. A password is verified again,
+   * but a stream may outlive its token.
    *
-   * @return fails if the user is gone, or if users were enabled and it has none
+   * @return a future that fails if the user has been deleted, or if the stream is anonymous and
+   *     authentication has since been enabled
    */
   public Future<Reader> refresh(CallContext context, Reader reader) {
     if (context.credentials().password() != null) {
@@ -120,14 +129,14 @@ public final class CatalogueService {
     return Future.succeededFuture(new Reader(Caller.timeless(reader.user()), view));
   }
 
-  /** Returns the id of the cluster, which a restore changes. */
+  /** Returns the cluster ID, which a restore changes. */
   public long clusterId() {
     return member.clusterId();
   }
 
   /**
-   * Returns whether the cluster has reached a revision, and waits until this member has, too. It
-   * never fails: if the leader does not answer in time, the revision counts as not reached.
+   * Returns whether the cluster has reached a revision, and if so, waits until this member has too.
+   * Never fails: if the leader does not respond in time, the result is false.
    */
   public Future<Boolean> hasReached(CallContext context, long revision) {
     if (revision <= consensus.view().revision()) {
@@ -150,10 +159,10 @@ public final class CatalogueService {
   }
 
   /**
-   * Asks the leader for the remaining time of leases. It never fails.
+   * Asks the leader for the remaining time of each lease. Never fails.
    *
-   * @return by id, as in {@link LeaseExpiry#remainingNs}; without leases that are gone, and those
-   *     for which no answer came in time
+   * @return the times by lease ID, as in {@link LeaseExpiry#remainingNs}, omitting leases that no
+   *     longer exist or for which no response arrived in time
    */
   public Future<Map<Long, Long>> remainingNs(CallContext context, Set<Long> leaseIds) {
     long deadlineNs = context.loop().nowNs() + LEADER_WAIT_NS;
@@ -161,7 +170,7 @@ public final class CatalogueService {
     Iterator<Long> ids = leaseIds.iterator();
     List<Future<Void>> lanes =
         Stream.generate(() -> askEach(ids, deadlineNs, times)).limit(PARALLEL_QUESTIONS).toList();
-    // A leader that has lost its quorum holds back its answers beyond the deadline.
+    // A leader that has lost its quorum can delay its responses past the deadline.
     Promise<Map<Long, Long>> result = context.loop().promise();
     var timer = context.loop().timer(LEADER_WAIT_NS, () -> result.tryComplete(Map.copyOf(times)));
     Future.join(lanes)

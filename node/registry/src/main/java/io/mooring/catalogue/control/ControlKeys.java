@@ -18,46 +18,52 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes control keys, and ends drains. An instance can be drained in four ways:
+ * Writes overrides and undrains instances. An instance can be drained in four ways:
  *
  * <pre>
- *   who                       stored in          ended by
- *   an operator               the control key    any door, with the permission for that key
- *   its protocol: an override the instance's key any door, with the permission for the instance
- *     of Eureka, or Consul's maintenance
- *   its program               the instance's key only the program, which would write it again
- *   its node's maintenance    the node's key     only for the whole node, through its protocol
+ *  drained by             stored in           can be undrained by
+ *  an operator            the override key    any API, with permission for that key
+ *  a Eureka override or   the instance's key  any API, with permission for the instance
+ *    Consul maintenance
+ *  the application        the instance's key  only the application, which would set it again
+ *  node maintenance       the node's key      only the node's own API, for the whole node
  * </pre>
  *
- * <p>One for each loop that uses it, and confined to that.
+ * <p>One instance per event loop, and confined to it.
  */
 public final class ControlKeys {
 
   private static final String DRAINED_BY_PROGRAM =
       "the application drained this instance itself, and only the application can undrain it";
 
-  /** The drains that a door keeps in its own instances. Any thread. */
+  /**
+   * Handles the API-specific drains that a compatibility API stores in its own instances.
+   * Implementations must be thread-safe.
+   */
   public interface Undrainer {
 
-    /** Ends the door's own kind of drain. One that the instance's program reports stays. */
+    /** Clears the API-specific drain. A drain that the application itself reports remains. */
     default void undrain(Draft own) {}
 
-    /** Returns that the instance's node is drained, and how to end that; empty if it is not. */
+    /**
+     * Returns a message saying that the instance's node is drained and how to undrain it, or an
+     * empty string if the node is not drained.
+     */
     default String drainOfNode(Draft own) {
       return "";
     }
   }
 
   /**
-   * What an undrain has achieved.
+   * The outcome of an undrain.
    *
-   * @param endedAny whether it has ended a drain
-   * @param byProgram whether the instance's program keeps it drained
+   * @param endedAny whether any drain was cleared
+   * @param byProgram whether the application itself keeps the instance drained
    * @param byNode see {@link Undrainer#drainOfNode}
    */
   public record Undrain(boolean endedAny, boolean byProgram, String byNode) {
 
-    /** Returns why the instance stays out of service; empty if no drain remains. */
+    /** Returns why the instance remains drained, or an empty string if it does not. */
     public String obstacle() {
       return byProgram ? DRAINED_BY_PROGRAM : byNode;
     }
@@ -68,9 +74,9 @@ public final class ControlKeys {
   private final Map<String, Undrainer> undrainers;
 
   /**
-   * Creates the writer of a registrar's loop.
+   * Creates a writer on the registrar's event loop.
    *
-   * @param undrainers by the names of their doors
+   * @param undrainers keyed by API name
    */
   public ControlKeys(InstanceRegistrar registrar, Map<String, Undrainer> undrainers) {
     this.registrar = registrar;
@@ -79,9 +85,9 @@ public final class ControlKeys {
   }
 
   /**
-   * Changes a control key without losing what another writer stores meanwhile.
+   * Atomically modifies an override, so that concurrent updates are not lost.
    *
-   * @param edit from the old value to the new one; an empty text stands for no key
+   * @param edit maps the old value to the new one; an empty string represents an absent key
    */
   public Future<?> edit(Requester requester, InstanceName name, UnaryOperator<String> edit) {
     return edit(transactions, requester, name, edit);
@@ -122,7 +128,7 @@ public final class ControlKeys {
     return ControlValue.parseOrNone(control).drain();
   }
 
-  /** Deletes a control key, and returns whether it existed. */
+  /** Deletes an override, and returns whether it existed. */
   public Future<Boolean> delete(Requester requester, InstanceName name) {
     return transactions
         .commit(requester, new Transaction().delete(name.controlKey()))
@@ -130,12 +136,13 @@ public final class ControlKeys {
   }
 
   /**
-   * Ends the drains of an instance. If the requester lacks the permission for one of them, it
-   * fails, and ends none. The caller has checked that the requester may know the instance.
+   * Clears an instance's drains. If the requester lacks permission for any of them, this fails and
+   * clears none. The caller must already have checked that the requester may learn about the
+   * instance.
    */
   public Future<Undrain> undrain(Requester requester, InstanceName name) {
     InstanceKeys.Reads reads = new InstanceKeys.Reads(name);
-    // As the member: the permission for a control key need not include the instance's keys.
+    // Read as the member, because permission for the override need not cover the instance's keys.
     return transactions
         .read(registrar.member().withDeadlineOf(requester), Consistency.LINEARIZABLE, reads.all())
         .compose(found -> undrain(requester, name, new InstanceKeys(reads, found)));
@@ -159,7 +166,8 @@ public final class ControlKeys {
     if (byProtocol) {
       steps = steps.compose(done -> registrar.edit(requester, name, this::withoutOwnDrain));
     } else if (byOperator) {
-      // Every member does so soon; but the caller's next read is to find the instance up.
+      // Every member will reconcile soon, but the caller's next read should already see the
+      // instance up.
       steps = steps.compose(done -> registrar.reconcile(name).otherwiseEmpty());
     }
     return steps.map(new Undrain(byOperator || byProtocol, byProgram, byNode));
@@ -172,7 +180,7 @@ public final class ControlKeys {
     return stored;
   }
 
-  /** Ends the drain of the draft's protocol, and returns whether there was one. */
+  /** Clears the draft's API-specific drain, and returns whether it had one. */
   private boolean endOwnDrain(Draft draft) {
     Undrainer undrainer = undrainers.get(draft.via());
     if (undrainer == null) {

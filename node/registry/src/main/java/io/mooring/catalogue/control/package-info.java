@@ -1,8 +1,9 @@
 /**
- * What the catalogue needs of the member's services: the permissions of a caller, the time of
- * leases, and the writes of instances and their control keys.
+ * Connects the catalog to the member's services: it checks callers' permissions, looks up remaining
+ * lease times, and writes instances and their overrides.
  *
- * <p>It runs on event loops, and writes only through the KV service.
+ * <p>Start with {@link io.mooring.catalogue.control.InstanceRegistrar}, which all instance writes
+ * go through. The package runs on event loops, and writes only through the KV service.
  *
  * <p>Internal: not a supported API.
  */
