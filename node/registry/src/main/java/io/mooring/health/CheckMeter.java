@@ -2,7 +2,7 @@ package io.mooring.health;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What the health checks of a member have done. One thread writes, and any reads. */
+/** A member's health check metrics. One thread writes, and any thread may read. */
 public final class CheckMeter {
 
   final LongAdder passed = new LongAdder();
@@ -20,22 +20,29 @@ public final class CheckMeter {
     return failed.sum();
   }
 
-  /** Probes that were not allowed or possible, and failures that no member could confirm. */
+  /**
+   * Returns the number of probes that were forbidden or could not be run, plus failures that no
+   * other member could confirm.
+   */
   public long skipped() {
     return skipped.sum();
   }
 
-  /** Probes that have failed here, and passed on a second member. */
+  /** Returns the number of probes that failed on this member but passed on another. */
   public long overruled() {
     return overruled.sum();
   }
 
-  /** Checks whose change to critical the expiry guard holds. */
+  /**
+   * Returns the number of checks that the expiry guard is currently keeping from becoming critical.
+   */
   public int held() {
     return held;
   }
 
-  /** For how long the oldest probe that is due has waited; 0 on a follower. */
+  /**
+   * Returns how long the oldest due probe has been waiting; 0 unless this member runs the probes.
+   */
   public long delayNs() {
     return delayNs;
   }

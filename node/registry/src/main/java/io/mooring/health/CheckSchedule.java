@@ -23,16 +23,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checks for which a member keeps the time, as the catalogue has them: probes, and critical
- * checks that will remove their instance. Every member follows them, so that it can take over.
+ * Schedules the catalog's checks that need a timer: probes, and critical checks that will remove
+ * their instance. Every member tracks them, so that it can take over.
  *
- * <p>Each probe has a random place within its interval, so that thousands of them do not start
- * together after a restart or an election. Only a check without a result is due at once, since its
- * instance is waiting to come up. Confined to one loop.
+ * <p>Each probe gets a random offset within its interval, so that thousands of probes don't start
+ * together after a restart or an election. Only a check without a result is due immediately,
+ * because its instance is waiting to come up. Confined to one event loop.
  */
 final class CheckSchedule {
 
-  /** Between two attempts to remove an instance. */
+  /** The delay between attempts to remove an instance. */
   private static final long REMOVAL_RETRY_NS = TimeUnit.SECONDS.toNanos(1);
 
   private final CatalogueCursor cursor;
@@ -43,7 +43,8 @@ final class CheckSchedule {
   private final Map<InstanceName, List<CheckTask>> tasks = new HashMap<>();
 
   /**
-   * Without those that have been {@linkplain #pollDue taken} and not {@linkplain #plan planned}.
+   * The scheduled tasks, by due time. Excludes tasks that were {@linkplain #pollDue polled} and
+   * have not been {@linkplain #plan rescheduled} yet.
    */
   private final TreeSet<CheckTask> waiting =
       new TreeSet<>(
@@ -55,8 +56,8 @@ final class CheckSchedule {
   /**
    * Creates an empty schedule.
    *
-   * @param probing whether this member may make probes; otherwise it leaves them out
-   * @param onRemoval learns of each task whose check has left the catalogue
+   * @param probing whether probes are enabled on this member; if not, they are never scheduled
+   * @param onRemoval called for each task whose check is no longer in the catalog
    */
   CheckSchedule(
       CatalogueCursor cursor,
@@ -71,7 +72,7 @@ final class CheckSchedule {
     this.random = random;
   }
 
-  /** Returns whether a change may concern a schedule. */
+  /** Returns whether a change can affect the schedule. */
   static boolean isConcerned(Change change) {
     return !change.instance().checks().isEmpty()
         || (change.before() != null && !change.before().checks().isEmpty());
@@ -81,7 +82,9 @@ final class CheckSchedule {
     return tasks.isEmpty();
   }
 
-  /** Returns the most results in a row that a probe needs. */
+  /**
+   * Returns the largest number of consecutive results that any probe needs to change its status.
+   */
   int longestStreak() {
     return tasks.values().stream()
         .flatMap(List::stream)
@@ -91,9 +94,9 @@ final class CheckSchedule {
         .orElse(1);
   }
 
-  // Following the catalogue.
+  // Following the catalog.
 
-  /** Catches up with the catalogue, and returns the view that the tasks now agree with. */
+  /** Catches up with the catalog, and returns the view that the tasks now reflect. */
   CatalogueView follow(long nowNs) {
     Set<InstanceName> changed = new HashSet<>();
     CatalogueCursor.Follower follower =
@@ -155,8 +158,8 @@ final class CheckSchedule {
   }
 
   /**
-   * Takes the task of a check out of those that its instance has had. A check that is new, has
-   * changed or was {@linkplain HealthCheck#restartCount restarted} gets a new one, with new times.
+   * Removes the check's existing task from {@code before} and returns it. A check that is new,
+   * redefined or {@linkplain HealthCheck#restartCount restarted} gets a new task with fresh timers.
    */
   private CheckTask taskOf(
       InstanceName name, HealthCheck check, List<CheckTask> before, long nowNs) {
@@ -175,9 +178,9 @@ final class CheckSchedule {
     return task;
   }
 
-  // Keeping the time.
+  // Scheduling.
 
-  /** Starts all times again, as a new leader does. */
+  /** Restarts all timers, for a member that has just taken over the checks. */
   void restart(long nowNs) {
     for (CheckTask task : List.copyOf(waiting)) {
       waiting.remove(task);
@@ -197,20 +200,21 @@ final class CheckSchedule {
     }
   }
 
-  /** Returns whether a task is due by a time. */
+  /** Returns whether any task is due by the given time. */
   boolean hasDue(long byNs) {
     return !waiting.isEmpty() && waiting.first().dueNs <= byNs;
   }
 
-  /** Takes out the task that has been due for longest; null if none is due. */
+  /** Removes and returns the most overdue task, or null if none is due. */
   @Nullable CheckTask pollDue(long nowNs) {
     return hasDue(nowNs) ? waiting.pollFirst() : null;
   }
 
   /**
-   * Plans the next run of a task that is not waiting. Runs that it has missed are not made up for.
+   * Schedules the next run of a task that is not currently scheduled. Missed runs are skipped.
    *
-   * @param latestNs it is due by then, even if that is within its interval
+   * @param latestNs an upper bound for a probe's due time, even if that is before its interval has
+   *     elapsed
    */
   void plan(CheckTask task, long nowNs, long latestNs) {
     Probe probe = task.check.probe();

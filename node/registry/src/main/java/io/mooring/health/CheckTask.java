@@ -6,37 +6,43 @@ import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Probe;
 import java.util.concurrent.TimeUnit;
 
-/** One check of one instance, with its latest results. Confined to the loop of the checks. */
+/**
+ * The scheduling state and recent results of one check of one instance. Confined to the health
+ * checks' event loop.
+ */
 final class CheckTask {
 
   final InstanceName instance;
 
-  /** Orders tasks that are due at the same time. */
+  /** Breaks ties between tasks with the same due time. */
   final long number;
 
-  // As the catalogue has them.
+  // Copied from the catalog.
   HealthCheck check;
   boolean instanceIsUp;
 
-  /** Whether the check has left the catalogue. */
+  /** Whether the check is no longer in the catalog. */
   boolean removed;
 
-  /** When the time for {@code removeAfter} began. It counts only while the check is critical. */
+  /** When the {@code removeAfter} timer started. Meaningful only while the check is critical. */
   long criticalSinceNs;
 
-  /** When it is due. It must not change while the task waits in the schedule. */
+  /**
+   * When the task is due. This is the schedule's sort key, so it must not change while the task is
+   * scheduled.
+   */
   long dueNs;
 
-  /** Whether {@link #dueNs} is at the task's own place within its interval. */
+  /** Whether {@link #dueNs} already includes the task's random offset within its interval. */
   boolean spread;
 
-  /** Whether the latest probe has failed here, and passed on another member. */
+  /** Whether the latest probe failed on this member but passed on another. */
   boolean overruled;
 
-  /** Whether a probe has had an answer since this member went on duty. */
+  /** Whether any probe has received a response since this member took over the checks. */
   boolean hasAnswered;
 
-  /** Failures that have changed nothing, since the check was critical already. */
+  /** The number of failures that had no effect because the check was already critical. */
   int repeatedFailures;
 
   private int passesInARow;
@@ -52,17 +58,17 @@ final class CheckTask {
     return check.state() == HealthCheck.State.CRITICAL;
   }
 
-  /** Returns whether the check is critical because nothing came back from its instance. */
+  /** Returns whether the check is critical because its instance is unresponsive. */
   boolean isKnownSilent() {
     return new Verdict(check.state(), check.reason()).isSilence();
   }
 
-  /** Returns the interval of its probe. */
+  /** Returns the probe's interval. */
   long intervalNs() {
     return TimeUnit.MILLISECONDS.toNanos(Check.present(check.probe(), "no probe").intervalMs());
   }
 
-  /** Returns when the check removes its instance, if it stays critical. */
+  /** Returns when the check will remove its instance if it stays critical. */
   long removalNs() {
     return criticalSinceNs + TimeUnit.MILLISECONDS.toNanos(check.removeAfterMs());
   }
@@ -71,12 +77,15 @@ final class CheckTask {
     return check.leadsToRemoval() && nowNs >= removalNs();
   }
 
-  /** Returns whether one more failure makes as many in a row as the probe asks for. */
+  /** Returns whether one more failure would reach the probe's threshold of consecutive failures. */
   boolean failsWithNext(Probe probe) {
     return failuresInARow + 1 >= probe.failures();
   }
 
-  /** Counts a result, and returns whether it has come as often in a row as the probe asks for. */
+  /**
+   * Records a result, and returns whether the probe's threshold of consecutive passes or failures
+   * has been reached.
+   */
   boolean count(Verdict result, Probe probe) {
     if (result.isCritical()) {
       passesInARow = 0;
@@ -88,7 +97,7 @@ final class CheckTask {
     return passesInARow == probe.passes();
   }
 
-  /** Forgets its results, which another member's have followed. */
+  /** Discards the recorded results, which may have been superseded by another member's. */
   void forgetResults(long nowNs) {
     criticalSinceNs = nowNs;
     overruled = false;

@@ -24,26 +24,41 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the checks that are due, while this member leads or stands in for a leader that cannot.
+ * Runs the checks that are due, while this member is the leader or stands in for a leader that
+ * cannot probe.
  *
  * <pre>
- *   CheckSchedule ──► ProbeQueue ──► Prober ──► Witnesses ──► CheckTask ──► SilentChecks ──► write
- *   is it due?        is a slot      probe      repeat a      often enough  is the change
- *                     free?                     failure       in a row?     held?
+ *  CheckSchedule    is the check due?
+ *    ▼
+ *  ProbeQueue       is a slot free?
+ *    ▼
+ *  Prober           probe the instance
+ *    ▼
+ *  Witnesses        have other members confirm a failure
+ *    ▼
+ *  CheckTask        enough consecutive results?
+ *    ▼
+ *  SilentChecks     does the expiry guard defer the change?
+ *    ▼
+ *  write the new status
  * </pre>
  *
- * <p>The status is in the instance's key, and only a result changes it. So a restart or a new
- * leader changes nothing. Without checks it has no timer. Confined to one loop.
+ * <p>The status is stored in the instance's key and changes only as the result of a check, so a
+ * restart or a leader change does not affect it. No timer runs while there are no checks. Confined
+ * to one event loop.
  */
 final class HealthChecker implements LeaderTask.Duty {
 
-  /** Of the failures of a check that is critical already. */
+  /** Once a check is critical, only every third failure is confirmed by another member. */
   private static final int SECOND_OPINION_EVERY = 3;
 
-  /** Probes start together at multiples of this, since a wake-up costs as much as a probe. */
+  /**
+   * Probes start in batches at multiples of this interval, because a wakeup costs as much as a
+   * probe.
+   */
   private static final long TICK_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Between two looks at which member is responsible, while no probe is due. */
+  /** How often to check which member is responsible while no probe is due. */
   private static final long IDLE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final Loop loop;
@@ -88,7 +103,10 @@ final class HealthChecker implements LeaderTask.Duty {
         new LeaderTask(loop, () -> duties.termOf(Duties.PROBES), this::periodNs, this);
   }
 
-  /** Begins to follow the checks. Changes without checks do not wake its loop. */
+  /**
+   * Starts following the catalog's checks. Changes to instances without checks don't wake the event
+   * loop.
+   */
   void open() {
     cursor.onRelevantChange(loop, CheckSchedule::isConcerned, this::wake);
     nodeCursor.onRelevantChange(loop, CheckSchedule::isConcerned, this::wake);
@@ -111,7 +129,7 @@ final class HealthChecker implements LeaderTask.Duty {
     }
   }
 
-  // The duty.
+  // LeaderTask.Duty.
 
   @Override
   public void start() {
@@ -147,7 +165,7 @@ final class HealthChecker implements LeaderTask.Duty {
     return leadership.isOnDuty() && dueSoon ? TICK_NS : IDLE_NS;
   }
 
-  // One run of a task.
+  // Running one task.
 
   private void run(CheckTask task) {
     Future.succeededFuture(task)
@@ -173,7 +191,7 @@ final class HealthChecker implements LeaderTask.Duty {
   private Future<Void> check(CheckTask task) {
     Probe probe = task.check.probe();
     if (task.removed) {
-      return Future.succeededFuture(); // while it waited for a slot
+      return Future.succeededFuture(); // removed while it was waiting for a slot
     }
     if (probe == null) {
       return removeIfDue(task);
@@ -184,7 +202,7 @@ final class HealthChecker implements LeaderTask.Duty {
   private Future<Void> judge(CheckTask task, Probe probe, Verdict own) {
     (own.isCritical() ? meter.failed : meter.passed).increment();
     if (!leadership.isOnDuty()) {
-      return Future.succeededFuture(); // another member has taken over meanwhile
+      return Future.succeededFuture(); // another member has taken over
     }
     observe(task, own);
     if (!own.isCritical()) {
@@ -192,7 +210,7 @@ final class HealthChecker implements LeaderTask.Duty {
       return count(task, probe, own);
     }
     if (!needsWitness(task, probe)) {
-      var unused = task.count(own, probe); // too few in a row, or the check is critical already
+      var unused = task.count(own, probe); // below the threshold, or already critical
       return Future.succeededFuture();
     }
     return witnesses
@@ -216,20 +234,20 @@ final class HealthChecker implements LeaderTask.Duty {
     }
   }
 
-  /** Decides whether another member repeats a probe that has failed here. */
+  /** Decides whether another member must confirm a probe that failed on this member. */
   private boolean needsWitness(CheckTask task, Probe probe) {
     if (task.overruled) {
-      return true; // this member's own results say nothing, so those of the others count in a row
+      return true; // local results are unreliable, so count the other members' results
     }
     if (!task.failsWithNext(probe)) {
       return false;
     }
     boolean hasEffect = !task.isCritical() || task.isRemovalDue(clock.nowNs());
-    // This member alone may be unable to reach an instance that has recovered.
+    // The instance may have recovered, and be unreachable only from this member.
     return hasEffect || ++task.repeatedFailures % SECOND_OPINION_EVERY == 0;
   }
 
-  /** Counts a pass or a confirmed failure, and carries out what follows from it. */
+  /** Records a pass or a confirmed failure, and applies any resulting status change or removal. */
   private Future<Void> count(CheckTask task, Probe probe, Verdict result) {
     if (!leadership.isOnDuty()) {
       return Future.succeededFuture();
@@ -252,7 +270,7 @@ final class HealthChecker implements LeaderTask.Duty {
                     : write(task, result));
   }
 
-  /** Looks in the store whether a lock depends on a check. */
+  /** Reads the store to determine whether a lock depends on the check. */
   private Future<HoldPolicy.Kind> kindOf(CheckTask task) {
     String checkId = task.check.id();
     Supplier<HoldPolicy.Kind> read =
@@ -286,7 +304,10 @@ final class HealthChecker implements LeaderTask.Duty {
             check.leadsToRemoval() && check.restartCount() == restartCount ? null : stored);
   }
 
-  /** Edits the instance if it still has the check, and waits until the catalogue has the result. */
+  /**
+   * Edits the instance if it still has the check, and waits until the write has reached the
+   * catalog.
+   */
   private Future<Void> edit(CheckTask task, BiFunction<Draft, HealthCheck, @Nullable Draft> edit) {
     HealthCheck known = task.check;
     return registrar
@@ -303,14 +324,17 @@ final class HealthChecker implements LeaderTask.Duty {
         .mapEmpty();
   }
 
-  // What a test waits for.
+  // Test support.
 
-  /** Returns how many rounds of probes change any status, with one more for its effects. */
+  /**
+   * Returns the number of probe rounds needed to change any status, plus one for the change to take
+   * effect.
+   */
   int rounds() {
     return schedule.isEmpty() ? 1 : schedule.longestStreak() + 1;
   }
 
-  /** Returns a future for the moment at which nothing is running or due. */
+  /** Returns a future that completes when no check is running or due. */
   Future<Void> idle() {
     Promise<Void> idle = loop.promise();
     var unused =

@@ -1,6 +1,9 @@
 package io.mooring.health;
 
-/** A probe was not made, which says nothing about its instance. The message is the reason. */
+/**
+ * Signals that a probe was not run, which says nothing about the instance's health. The message
+ * gives the reason.
+ */
 final class NotProbedException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

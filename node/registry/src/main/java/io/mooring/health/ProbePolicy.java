@@ -32,12 +32,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Decides to which addresses a probe may connect. Any thread. */
+/** Decides which addresses a probe may connect to. Thread-safe. */
 public final class ProbePolicy {
 
   private static final Logger LOG = LoggerFactory.getLogger(ProbePolicy.class);
 
-  /** "This host", and the metadata services of clouds that are not link-local. */
+  /**
+   * The "this host" network, and the cloud metadata services whose addresses are not link-local.
+   */
   private static final List<Network> FORBIDDEN =
       Stream.of("0.0.0.0/8", "100.100.100.200", "168.63.129.16", "fd00:ec2::254", "fd20:ce::254")
           .map(text -> Check.present(Network.parse(text), "a network"))
@@ -51,13 +53,14 @@ public final class ProbePolicy {
   private final LogThrottle warnings = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
   private final LogThrottle refusals = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
 
-  /** The hosts of a membership, and the ports that are closed to probes on each of them. */
+  /** The hosts in a member table, and the ports that must not be probed on any of them. */
   private record Members(MemberTable table, Set<String> hosts, Set<Integer> ports) {}
 
   /**
-   * Creates the policy of a member.
+   * Creates the policy for a member.
    *
-   * @param ownPorts all on which it listens; the other members are taken to have them, too
+   * @param ownPorts all ports that this member listens on; the other members are assumed to use
+   *     them too
    */
   public ProbePolicy(
       List<Network> networks,
@@ -75,8 +78,8 @@ public final class ProbePolicy {
   }
 
   /**
-   * Fails with an error for the caller, and logs it, if one of an instance's probes would not be
-   * made. A name that does not resolve yet passes.
+   * Validates the probes of a registration. If any probe is forbidden, this logs a warning and
+   * fails with an error for the client. A host name that does not resolve yet is accepted.
    */
   public Future<?> admit(Context context, List<HealthCheck> checks) {
     List<Future<?>> all = new ArrayList<>();
@@ -101,7 +104,7 @@ public final class ProbePolicy {
         .exception();
   }
 
-  /** Logs at most once a minute, since one cause concerns many instances. */
+  /** Logs at most once per minute, because one cause typically affects many instances. */
   void warn(String text) {
     warn(warnings, text);
   }
@@ -113,10 +116,11 @@ public final class ProbePolicy {
   }
 
   /**
-   * Resolves a target. The caller connects to the result, and never resolves the name again.
+   * Resolves a target. The caller must connect to the returned addresses, and must not resolve the
+   * name again.
    *
-   * @return the allowed addresses; fails with a {@link NotProbedException} if there is none, or as
-   *     the resolver does
+   * @return the allowed addresses; fails with a {@link NotProbedException} if there are none, or
+   *     with the resolver's error
    */
   Future<List<InetAddress>> addresses(Context context, Endpoint target) {
     if (isOff()) {
@@ -168,7 +172,7 @@ public final class ProbePolicy {
     return networks.stream().anyMatch(network -> network.contains(address));
   }
 
-  /** An IPv4 address in the form of IPv6 reaches the same host. */
+  /** Unwraps an IPv4-mapped IPv6 address, which reaches the same host as the IPv4 address. */
   private static InetAddress unmapped(InetAddress address) {
     try {
       return address instanceof Inet6Address
@@ -179,7 +183,10 @@ public final class ProbePolicy {
     }
   }
 
-  /** Returns the test of whether a member may listen on a port at an address. */
+  /**
+   * Returns a predicate that tests whether a member may be listening on the port at a given
+   * address.
+   */
   private Future<Predicate<InetAddress>> memberAddresses(Context context, int port) {
     Members now = members();
     if (!now.ports.contains(port)) {

@@ -11,23 +11,23 @@ import java.util.Queue;
 import java.util.Set;
 
 /**
- * Shares the slots for probes among the checks that are due, so that hanging probes delay neither
+ * Shares the probe slots fairly among the checks that are due, so that hanging probes delay neither
  * other namespaces nor other services (G3, G9).
  *
- * <p>Each service has a lane, and the lanes take turns. But a probe that hangs keeps its slot for
- * seconds, so turns alone do not suffice: some slots must always be free. As with the dynamic
- * thresholds of a switch's buffer, a namespace may have {@link #FACTOR} times as many slots as are
- * free, and a lane that many times as many as its namespace could still get. Of 1,000 slots, one
- * namespace gets at most 800, and one lane 762.
+ * <p>Each service has a lane, and lanes are served round-robin. That alone is not enough, because a
+ * hanging probe keeps its slot for seconds, so some slots must always stay free. As with the
+ * dynamic buffer thresholds in a network switch, a namespace may use {@link #FACTOR} times as many
+ * slots as are free, and a lane may use that factor times its namespace's remaining allowance. Of
+ * 1,000 slots, one namespace gets at most 800, and one lane 762.
  *
- * <p>The checks of a namespace that are known to be silent share one lane, whatever their service.
- * Their instances are down already. Confined to the loop of the checks.
+ * <p>A namespace's checks that are known to be unresponsive share one lane, regardless of service,
+ * because their instances are already down. Confined to the health checks' event loop.
  */
 final class ProbeQueue {
 
   private static final int FACTOR = 4;
 
-  /** Stands for the service in the lane of silent checks. No service has an empty name. */
+  /** The service name for the lane of unresponsive checks. No real service has an empty name. */
   private static final String SILENT = "";
 
   private record LaneName(Namespace namespace, String service) {}
@@ -44,10 +44,10 @@ final class ProbeQueue {
 
   private final int slots;
 
-  /** Those with a task that is due or running. */
+  /** The lanes that have a waiting or running task. */
   private final Map<LaneName, Lane> lanes = new HashMap<>();
 
-  /** Those with a task that is due, in the order of their turns. */
+  /** The lanes that have a waiting task, in round-robin order. */
   private final Set<Lane> turns = new LinkedHashSet<>();
 
   private final Map<CheckTask, Lane> running = new HashMap<>();
@@ -67,11 +67,12 @@ final class ProbeQueue {
   }
 
   /**
-   * Returns the tasks that may start now. Each has a slot until it is {@link #release released}.
+   * Returns the tasks that may start now. Each occupies a slot until it is {@link #release
+   * released}.
    */
   List<CheckTask> admit() {
     List<CheckTask> admitted = new ArrayList<>();
-    // No slot becomes free meanwhile, so a lane that has no turn now gets none later in this call.
+    // No slot is freed during this call, so a lane that gets no slot now need not be visited again.
     for (Queue<Lane> round = new ArrayDeque<>(turns); !round.isEmpty(); ) {
       Lane lane = round.remove();
       if (!hasSlot(lane)) {
@@ -97,7 +98,7 @@ final class ProbeQueue {
     return lane.running < FACTOR * freeForNamespace;
   }
 
-  /** Frees the slot of a task. */
+  /** Frees a task's slot. */
   void release(CheckTask task) {
     Lane lane = running.remove(task);
     if (lane != null) {
@@ -125,17 +126,17 @@ final class ProbeQueue {
     }
   }
 
-  /** Returns whether a task waits for a slot. */
+  /** Returns whether any task is waiting for a slot. */
   boolean hasWaiting() {
     return !turns.isEmpty();
   }
 
-  /** Returns whether no task waits or runs. */
+  /** Returns whether no task is waiting or running. */
   boolean isEmpty() {
     return lanes.isEmpty();
   }
 
-  /** Returns for how long the task that has been due for longest has waited; 0 if none waits. */
+  /** Returns how long the most overdue task has been waiting, or 0 if none is waiting. */
   long delayNs(long nowNs) {
     long delayNs = 0;
     for (Lane lane : turns) {

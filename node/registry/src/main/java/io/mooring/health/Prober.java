@@ -56,14 +56,18 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes probes, each over a connection of its own. A timeout counts only the time in which this
- * member could have seen the answer (G2); see {@link PauseDetector}. Confined to one loop.
+ * Runs probes, each on its own connection. Time during which this member was paused, and could not
+ * have seen a response, does not count toward the timeout (G2); see {@link PauseDetector}. Confined
+ * to one event loop.
  */
 final class Prober {
 
   private static final int MAX_REDIRECTS = 5;
 
-  /** A body is read and dropped, so that the server can finish it. A longer one is cut off. */
+  /**
+   * The response body is read and discarded, so that the server can finish writing it. Beyond this
+   * size, the connection is closed.
+   */
   private static final int MAX_BODY_BYTES = 64 << 10;
 
   /** Cookies and security policies easily exceed Vert.x's default of 8 KiB. */
@@ -71,15 +75,15 @@ final class Prober {
 
   private static final int GRPC_PREFIX_BYTES = 5;
 
-  /** A gRPC health response has one number. */
+  /** A gRPC health response contains only one number. */
   private static final int MAX_GRPC_BYTES = 1 << 10;
 
-  /** After a pause of this length a lost connection may be this member's doing. */
+  /** After a pause this long, a lost connection may be this member's fault. */
   private static final long NOTABLE_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final long DETECTOR_PERIOD_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** Each needs a client of Vert.x of its own. */
+  /** A combination of options that requires its own Vert.x HTTP client. */
   private record Kind(boolean http2, boolean tls, boolean verify) {}
 
   private final VertxLoop loop;
@@ -89,10 +93,12 @@ final class Prober {
   private final Map<Kind, HttpClientAgent> clients = new HashMap<>();
   private @Nullable NetClient sockets;
 
-  /** The detector has a timer only while this is above 0. */
+  /** The number of probes in flight. The pause detector runs only while this is positive. */
   private int attempts;
 
-  /** The clients that it creates end with the verticle of the loop. */
+  /**
+   * The clients that the prober creates are closed when the event loop's verticle is undeployed.
+   */
   Prober(VertxLoop loop, ProbePolicy policy) {
     this.loop = loop;
     this.vertx = loop.context().owner();
@@ -100,12 +106,12 @@ final class Prober {
     this.pauses = new PauseDetector(loop, DETECTOR_PERIOD_NS);
   }
 
-  /** Returns the verdict within the probe's timeout, or fails with a {@link NotProbedException}. */
+  /** Returns the result within the probe's timeout, or fails with a {@link NotProbedException}. */
   Future<Verdict> probe(Probe probe) {
     return new Attempt(probe).start();
   }
 
-  /** One probe, with its redirects. */
+  /** One run of a probe, including its redirects. */
   private final class Attempt {
     private final Probe first;
     private final Promise<Verdict> result = loop.promise();
@@ -115,7 +121,7 @@ final class Prober {
     private int redirects;
     private boolean repeated;
 
-    // When it began, on the loop's clock and in the sum of its pauses.
+    // The event loop's clock and its total pause time when the attempt started.
     private long startNs;
     private long pausedAtStartNs;
 
@@ -177,7 +183,10 @@ final class Prober {
       }
     }
 
-    /** The message of a failure may quote the server, so only its class counts. */
+    /**
+     * Handles a failure. Exception messages may quote the server, so they never become part of the
+     * result.
+     */
     private void failed(Throwable cause) {
       if (result.future().isComplete()) {
         return;
@@ -193,7 +202,7 @@ final class Prober {
         result.tryFail(
             new NotProbedException("the member has run out of sockets or DNS lookups for probes"));
       } else if (!repeated && !ConnectFailure.isRefused(cause) && pausedNs() >= NOTABLE_PAUSE_NS) {
-        // The timeouts of Vert.x and of the server have not allowed for the pause.
+        // Retry once, because Vert.x's and the server's timeouts don't account for the pause.
         repeated = true;
         close();
         begin();
@@ -258,7 +267,7 @@ final class Prober {
                   .setConnectTimeout(probe.timeoutMs()))
           .onSuccess(
               open -> {
-                connection = open.exceptionHandler(lost -> {}); // the request fails, too
+                connection = open.exceptionHandler(lost -> {}); // reported through the request
                 Channel channel = NettyChannel.of(open);
                 if (channel != null && channel.isOpen()) {
                   NettyChannel.addBeforeVertx(channel, new InterimResponses());
@@ -342,7 +351,10 @@ final class Prober {
     }
   }
 
-  /** Vert.x skips only the interim responses 100 and 103, and takes a 102 for the final one. */
+  /**
+   * Rewrites interim responses to 103, because Vert.x skips only 100 and 103, and would treat a 102
+   * as the final response.
+   */
   private static final class InterimResponses extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
@@ -355,7 +367,7 @@ final class Prober {
     }
   }
 
-  /** Reads a body, and returns no more than its first bytes. */
+  /** Consumes the response body, and returns at most its first {@code keptBytes} bytes. */
   private static Future<Buffer> body(HttpClientResponse response, int keptBytes) {
     Buffer kept = Buffer.buffer(0);
     AtomicInteger receivedBytes = new AtomicInteger();
@@ -413,7 +425,7 @@ final class Prober {
         || cause instanceof NoRouteToHostException
         || cause instanceof TimeoutException
         || cause instanceof SslHandshakeTimeoutException
-        // The JDK has no class for a member without any route.
+        // The JDK has no exception class for "network is unreachable".
         || (cause instanceof SocketException
             && String.valueOf(cause.getMessage()).contains("unreachable"));
   }

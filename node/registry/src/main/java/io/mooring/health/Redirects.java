@@ -10,22 +10,28 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Finds where a redirect leads, as tolerantly as browsers and Go's client do. */
+/** Resolves redirect locations as leniently as browsers and Go's HTTP client do. */
 final class Redirects {
 
-  /** The scheme and the host of a reference, either of which may be absent. */
+  /** Matches the scheme and authority of a URI reference, either of which may be absent. */
   private static final Pattern ORIGIN = Pattern.compile("([A-Za-z][A-Za-z0-9+.-]*:)?(//[^/?#]*)?");
 
-  /** What servers leave unescaped although a URI may not have it, such as a space or a bar. */
+  /**
+   * Matches characters that are illegal in a URI but that servers leave unescaped, such as a space
+   * or a vertical bar.
+   */
   private static final Pattern ILLEGAL =
       Pattern.compile("[^\\w.~!$&'()*+,;=:@/?%-]|%(?!\\p{XDigit}{2})");
 
   private Redirects() {}
 
-  /** Returns the probe of the place to which a response leads; null if that is no HTTP URL. */
+  /**
+   * Returns the probe for a redirect's target, or null if the location is not a valid HTTP or HTTPS
+   * URL.
+   */
   static @Nullable Probe follow(Probe probe, String location) {
     Endpoint from = probe.target();
-    // URI would drop the last segment of the path before a reference that is only a query.
+    // URI.resolve would drop the last path segment if the reference is only a query.
     String reference =
         location.startsWith("?") ? probe.path().split("\\?", 2)[0] + location : location;
     try {
@@ -37,12 +43,12 @@ final class Redirects {
       if (to == null || !to.scheme().startsWith("http")) {
         return null;
       }
-      // Headers may hold a password, and must not reach another server.
+      // Headers may contain credentials, so they must not be sent to another server.
       Probe.Options elsewhere =
           new Probe.Options("GET", Map.of(), "", true, probe.options().verify(), "");
       Probe next = probe.at(url, elsewhere);
       if (probe.isOnBehalfOfTarget()) {
-        next = next.onBehalfOf(from.host()); // a server that was called localhost redirects to that
+        next = next.onBehalfOf(from.host()); // a server addressed as localhost redirects there
       }
       return next.target().equals(from) ? next.at(next.url(), probe.options()) : next;
     } catch (URISyntaxException | IllegalArgumentException malformed) {
@@ -50,7 +56,10 @@ final class Redirects {
     }
   }
 
-  /** Parses a reference without its fragment. A header has one character for each byte. */
+  /**
+   * Parses a URI reference, dropping its fragment. Each character of a header value represents one
+   * byte.
+   */
   private static URI parse(String reference) throws URISyntaxException {
     Matcher origin = ORIGIN.matcher(reference);
     int pathStart = origin.lookingAt() ? origin.end() : 0;

@@ -33,15 +33,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member does for the registry without a request: the {@link Reconciler}, the {@link
- * HealthChecker} and the {@link MemberSurvey}. With probes it has an event loop of its own.
+ * Runs the registry's background tasks: the {@link Reconciler}, {@link OrphanedControls}, the
+ * {@link HealthChecker} and the {@link MemberSurvey}. It has a dedicated event loop if probes are
+ * enabled.
  */
 public final class RegistryVerticle extends VerticleBase {
 
   /**
-   * What it works with.
+   * The verticle's dependencies.
    *
-   * @param registrars creates the registrar of a loop
+   * @param registrars creates the registrar for an event loop
    */
   public record Parts(
       Clock clock,
@@ -55,10 +56,10 @@ public final class RegistryVerticle extends VerticleBase {
       Dangers dangers) {}
 
   /**
-   * What it needs to hold probes.
+   * What the expiry guard needs in order to defer probe failures.
    *
-   * @param prefixes those of the expiry guard; without any, no probe is held
-   * @param engine returns the live one, which only the readers read
+   * @param prefixes the expiry guard's prefixes; if there are none, no failure is deferred
+   * @param engine supplies the live storage engine, which only reader threads may read
    */
   public record Holds(
       List<GuardedPrefix> prefixes,
@@ -80,7 +81,7 @@ public final class RegistryVerticle extends VerticleBase {
   private final Dangers.Danger settingsDiffer;
   private volatile @Nullable Started started;
 
-  /** Probes for other members that are under way. */
+  /** The number of probes in flight on behalf of other members. */
   private int witnessing;
 
   public RegistryVerticle(Parts parts) {
@@ -126,8 +127,9 @@ public final class RegistryVerticle extends VerticleBase {
   }
 
   /**
-   * Repeats the probes that another member asks for, within this member's own policy, and answers
-   * its survey. Both fail until it has started, by when the dialects have offered their duties.
+   * Registers the peer query handlers that respond to the member survey and run probes for other
+   * members, subject to this member's own policy. Both fail until the verticle has started, by
+   * which time the compatibility APIs have offered their duties.
    */
   public void addTo(Inquiries inquiries) {
     inquiries.answer(
@@ -157,9 +159,9 @@ public final class RegistryVerticle extends VerticleBase {
   }
 
   /**
-   * Finds out whether this member probes, and runs the probes that are due.
+   * Determines whether this member is responsible for probes, and runs those that are due.
    *
-   * @return how many rounds of probes a test must allow for any change of a status
+   * @return the number of probe rounds that a test must allow for any status to change
    */
   public Future<Integer> roundsOfProbes(Loop caller) {
     return onLoop(
@@ -171,12 +173,12 @@ public final class RegistryVerticle extends VerticleBase {
                 .map(idle -> all.checker.rounds()));
   }
 
-  /** Completes when the probes that are due have had their effect. */
+  /** Completes when all due probes have run and their results have been applied. */
   public Future<Void> probed(Loop caller) {
     return onLoop(caller, all -> all.checker.idle());
   }
 
-  /** Completes when all that this member has applied has had its effect on the instances. */
+  /** Completes when everything that this member has applied has taken effect on the instances. */
   public Future<Void> settled(Loop caller) {
     return onLoop(
         caller,

@@ -39,35 +39,38 @@ final class SilentChecks {
   /** Minimum interval between recounts of a service, which avoids recounting on every probe. */
   private static final long RECOUNT_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The instances of nodes are looked up again after this time. */
+  /** How long the mapping from nodes to instances is cached. */
   private static final long NODES_MAX_AGE_NS = TimeUnit.SECONDS.toNanos(10);
 
   private static final int UNGUARDED = 100;
 
-  /** One check whose latest probe was silent. */
+  /** The state of one check whose latest probe got no response. */
   private static final class Silence {
     final Set<InstanceName> threatened = new HashSet<>();
     boolean held;
 
-    /** Whether it has been held, which a check is once for each silence. */
+    /**
+     * Whether the failure has been deferred before. That happens only once per period of
+     * unresponsiveness.
+     */
     boolean wasHeld;
 
-    /** When it would have become critical without the hold. */
+    /** When the check would have become critical without the deferral. */
     long deadlineNs;
 
     long holdEndsNs;
   }
 
-  /** An instance that is part of the loss of its service. */
+  /** An at-risk instance, which counts toward its service's {@link Loss}. */
   private static final class Lost {
     final Set<Silence> causes = new HashSet<>();
     long baseline;
 
-    /** Until then it counts even if it is down. */
+    /** Until this time, the instance counts even if it is down. */
     long countsUntilNs;
   }
 
-  /** A service with instances that are lost. */
+  /** A service that has at-risk instances. */
   private static final class Group {
     final Loss loss;
     final Map<InstanceName, Lost> lost = new HashMap<>();
@@ -101,9 +104,9 @@ final class SilentChecks {
             "probes-held", "Many probed instances are unresponsive but are still marked as up");
   }
 
-  // Which checks are silent.
+  // Tracking unresponsive checks.
 
-  /** Records that a probe was silent, whether or not that changes a status. */
+  /** Records that a probe got no response, whether or not that changes the check's status. */
   void observeSilence(CheckTask task, CatalogueView view) {
     if (prefixes.isEmpty() || task.removed) {
       return;
@@ -115,7 +118,7 @@ final class SilentChecks {
     }
   }
 
-  /** Forgets a check that has answered, or has left the catalogue. */
+  /** Stops tracking a check that has received a response or is no longer in the catalog. */
   void forget(CheckTask task) {
     Silence silence = silent.remove(task);
     if (silence == null) {
@@ -130,7 +133,7 @@ final class SilentChecks {
         group.loss.remove(1, lost.baseline);
         group.loss.addHealthy(1);
         if (group.lost.isEmpty()) {
-          group.loss.decide(clock.nowNs()); // logs the end of a hold
+          group.loss.decide(clock.nowNs()); // logs the end of a deferral
           groups.remove(name.service());
         }
       }
@@ -140,12 +143,12 @@ final class SilentChecks {
     }
   }
 
-  /** Forgets everything, when another member takes over. */
+  /** Discards all state. Called when another member takes over. */
   void clear() {
     List.copyOf(silent.keySet()).forEach(this::forget);
   }
 
-  // The loss of each service.
+  // Counting each service's at-risk instances.
 
   private List<InstanceName> instancesOf(CheckTask task, CatalogueView view, long nowNs) {
     ServiceName service = task.instance.service();
@@ -183,7 +186,8 @@ final class SilentChecks {
     }
     lost.causes.add(silence);
     silence.threatened.add(name);
-    // The others are probed within an interval, and their hold needs this one to count.
+    // The other instances are probed within one interval, and this one must count for as long as
+    // their deferrals last.
     lost.countsUntilNs = nowNs + task.intervalNs() + HoldPolicy.MAX_HOLD_NS;
   }
 
@@ -200,7 +204,10 @@ final class SilentChecks {
         .orElse(UNGUARDED);
   }
 
-  /** A group consists of the instances that are up, and of those that are down and still lost. */
+  /**
+   * Recomputes a group's size: the instances that are up, plus those that are down but still count
+   * as at risk.
+   */
   private static void recount(ServiceName name, Group group, CatalogueView view, long nowNs) {
     Service service = view.service(name);
     long size = service == null ? 0 : service.up().size();
@@ -225,15 +232,21 @@ final class SilentChecks {
     return instance != null && instance.status() == Status.UP;
   }
 
-  // Whether checks are held.
+  // Deferring failures.
 
-  /** Returns whether a check threatens an instance, without which it cannot be held. */
+  /**
+   * Returns whether a check puts any instance at risk, which is a precondition for deferring its
+   * failure.
+   */
   boolean mayBeHeld(CheckTask task) {
     Silence silence = silent.get(task);
     return silence != null && !silence.threatened.isEmpty();
   }
 
-  /** Asks the policy whether a check that would now become critical keeps its status instead. */
+  /**
+   * Asks the policy whether a check that is about to become critical should keep its status
+   * instead.
+   */
   boolean holds(CheckTask task, HoldPolicy.Kind kind) {
     Silence silence = silent.get(task);
     if (silence == null) {
@@ -259,7 +272,7 @@ final class SilentChecks {
     return silence.held;
   }
 
-  /** Returns when the hold of a check ends; {@link Long#MAX_VALUE} if that is not ahead. */
+  /** Returns when a check's deferral ends, or {@link Long#MAX_VALUE} if none is in effect. */
   long holdEndsNs(CheckTask task) {
     Silence silence = silent.get(task);
     return silence != null && silence.held && silence.holdEndsNs - clock.nowNs() > 0
@@ -267,7 +280,10 @@ final class SilentChecks {
         : Long.MAX_VALUE;
   }
 
-  /** Returns whether a check is silent in a service for which some check is held. */
+  /**
+   * Returns whether a check is unresponsive and belongs to a service in which some failure is being
+   * deferred.
+   */
   boolean protectsFromRemoval(CheckTask task) {
     Group group = groups.get(task.instance.service());
     return group != null

@@ -3,8 +3,8 @@ package io.mooring.health;
 import io.mooring.catalogue.HealthCheck;
 
 /**
- * The result of a probe. The reason is in our own words. It is stored and sent to other members, so
- * the reasons of {@linkplain #isSilence silence} must not change.
+ * The result of a probe. The reason never contains text from the probed server. It is stored and
+ * sent to other members, so the reasons that {@link #isSilence} recognizes must not change.
  */
 record Verdict(HealthCheck.State state, String reason) {
 
@@ -27,8 +27,8 @@ record Verdict(HealthCheck.State state, String reason) {
   }
 
   /**
-   * Returns whether nothing came back from the instance. The prober's own network may be the cause
-   * then, which it is not of an answer such as a refused connection or a 503.
+   * Returns whether the instance did not respond at all. The probing member's own network could be
+   * the cause of that, but not of a response such as a refused connection or a 503.
    */
   boolean isSilence() {
     return equals(UNRESOLVED) || equals(UNREACHABLE) || reason.startsWith(TIMED_OUT);

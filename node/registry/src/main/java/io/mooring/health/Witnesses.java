@@ -17,22 +17,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The other members, which repeat a probe that has failed here: one member with a bad network would
- * otherwise take every instance away.
+ * Asks other members to repeat a probe that failed on this member. Otherwise, one member with a
+ * faulty network could mark every instance down.
  *
- * <p>An answer of the instance, good or bad, is worth more than its silence. So if the instance has
- * answered this member, one witness is asked, and a further one only if that fails or is slow. If
- * the instance was silent, all are asked at once, and the first that gets an answer decides. The
- * result then does not depend on whose turn it is. Confined to the loop of the checks.
+ * <p>Any response from the instance, healthy or not, outweighs the lack of one. If the instance
+ * responded to this member, one other member is asked, and the next only if that one fails or is
+ * slow. If the instance was unresponsive, all members are asked concurrently, and the first that
+ * gets a response decides. The result therefore does not depend on which member is next in the
+ * rotation. Confined to the health checks' event loop.
  */
 final class Witnesses {
 
   static final String TOPIC = "probe";
 
-  /** For the way to the other member and back. */
+  /** Added to the probe's timeout to cover the round trip to the other member. */
   private static final long MARGIN_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The next witness is asked after this time, since a member that hangs stays connected. */
+  /** How long to wait before also asking the next member, because a hung member stays connected. */
   private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(1);
 
   private final Loop loop;
@@ -45,8 +46,8 @@ final class Witnesses {
   }
 
   /**
-   * Returns the verdict that counts; in a cluster of one voter that is this member's own. Fails
-   * with a {@link NotProbedException} if no other member gives one.
+   * Returns the confirmed result, which is this member's own if there is no other voting member.
+   * Fails with a {@link NotProbedException} if no other member provides a result.
    */
   Future<Verdict> confirm(Probe probe, Verdict own) {
     List<Long> others = new ArrayList<>(cluster.consensus().view().members().voters());
@@ -59,7 +60,7 @@ final class Witnesses {
     return new Confirmation(probe, own, others.iterator()).start();
   }
 
-  /** The questions about one failed probe. */
+  /** The peer queries that confirm one failed probe. */
   private final class Confirmation {
     private final Probe probe;
     private final Verdict own;
@@ -98,7 +99,9 @@ final class Witnesses {
       }
     }
 
-    /** The verdict is null if the witness has made no probe. */
+    /**
+     * Handles a member's response. {@code verdict} is null if that member did not provide a result.
+     */
     private void answered(@Nullable Verdict verdict) {
       awaited--;
       if (verdict != null && !verdict.isSilence()) {

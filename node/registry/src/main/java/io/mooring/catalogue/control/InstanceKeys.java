@@ -17,13 +17,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of an instance at one revision, and the transaction that replaces them. An instance has
- * its serving key or its standby key, perhaps a control key, and a key for each TTL check that is
- * renewed in time.
+ * The keys of an instance as read at one revision. Builds the transaction that replaces them. An
+ * instance has either a serving key or a standby key, an optional override key, and one key for
+ * each live TTL check.
  */
 final class InstanceKeys {
 
-  /** The reads of the keys of one instance. */
+  /** The reads that fetch one instance's keys. */
   record Reads(InstanceName name, Read serving, Read standby, Read control) {
 
     Reads(InstanceName name) {
@@ -45,7 +45,7 @@ final class InstanceKeys {
   private final StoredKey control;
   private final JsonObject storedJson;
 
-  /** The instance before any edit; null if it has no key. */
+  /** The instance before any edit, or null if it does not exist. */
   private final @Nullable Draft before;
 
   InstanceKeys(Reads reads, ReadResult found) {
@@ -76,12 +76,12 @@ final class InstanceKeys {
         && control.modRevision() == other.control.modRevision();
   }
 
-  /** Returns the stored instance, which the caller must not change; null if there is none. */
+  /** Returns the stored instance, or null if there is none. The caller must not modify it. */
   @Nullable Draft before() {
     return before;
   }
 
-  /** Returns a new draft of the stored instance; null if there is none. */
+  /** Returns a new draft of the stored instance, or null if there is none. */
   @Nullable Draft draft() {
     StoredKey stored = stored();
     if (!stored.exists()) {
@@ -90,12 +90,12 @@ final class InstanceKeys {
     return Draft.read(name, storedJson, serving.exists(), stored.leaseId());
   }
 
-  /** Returns what the control key says. */
+  /** Returns the parsed override. */
   ControlValue control() {
     return ControlValue.parseOrNone(control.text());
   }
 
-  /** Returns whether the control key is marked as that of an instance which is gone. */
+  /** Returns whether the override is marked as orphaned. */
   boolean isControlOrphaned() {
     return ControlValue.orphanedSince(control.text()) != null;
   }
@@ -105,7 +105,8 @@ final class InstanceKeys {
   }
 
   /**
-   * Returns the write, on condition that the keys are unchanged; null if the store is as wanted.
+   * Returns a transaction that stores {@code wanted} if the keys are unchanged, or null if there is
+   * nothing to write.
    *
    * @param wanted null to remove the instance
    */
@@ -122,8 +123,9 @@ final class InstanceKeys {
   }
 
   /**
-   * Gives each check its {@link HealthCheck#failedAtRevision}, whichever edit has made it. Only the
-   * sessions of a dialect need it, so other values keep the bytes that their readers compare.
+   * Maintains {@link HealthCheck#failedAtRevision} on each check, regardless of which edit produced
+   * it. Only compatibility API sessions need this field, so it is omitted from other values, whose
+   * readers compare their bytes.
    */
   private void recordFailures(Draft wanted) {
     if (before == null || !Ownership.belongsToDialect(wanted)) {
@@ -172,8 +174,9 @@ final class InstanceKeys {
   }
 
   /**
-   * A full store takes no further instance, but the statuses of those that it has stay true. What
-   * keeps an instance out of service may change, too, since that decides when it returns.
+   * Decides how much of a full store's reserve the write may use. A full store accepts no new
+   * instances, but the statuses of existing ones must stay accurate. An instance that is out of
+   * service may also be modified, because its value determines when it returns.
    */
   private Claim claimOf(Draft wanted, InstanceRecord value) {
     if (before == null) {
@@ -200,7 +203,7 @@ final class InstanceKeys {
     }
   }
 
-  /** Deletes the keys of the TTL checks that had a lease, and are gone or have none afterwards. */
+  /** Deletes the keys of TTL checks that had a lease and are being removed or losing that lease. */
   private void deleteAliveKeysNotIn(@Nullable Draft wanted, Transaction write) {
     if (before == null) {
       return;

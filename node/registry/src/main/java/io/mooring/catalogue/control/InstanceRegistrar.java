@@ -44,66 +44,71 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one place in a member that writes the keys of instances. Every change takes these steps:
+ * The only class in a member that writes instance keys. Every edit takes these steps:
  *
  * <ol>
- *   <li>Check that the requester may write both keys of the instance.
- *   <li>Read its keys.
- *   <li>Apply the rule of {@link Ownership}, and then the change, to a {@link Draft}.
- *   <li>Admit what it adds against the share of its namespace, see {@link Admissions}.
- *   <li>Start the times of the checks that it registers again, and renew or grant its leases.
- *   <li>Write what differs, on condition that the keys are unchanged; otherwise read them again.
- *   <li>Revoke the leases that the instance no longer needs, and those of attempts that failed.
+ *   <li>Check that the requester may write both the serving key and the standby key.
+ *   <li>Read the instance's keys.
+ *   <li>Enforce the {@link Ownership} rule, and apply the edit to a {@link Draft}.
+ *   <li>Check any growth against the namespace's share; see {@link Admissions}.
+ *   <li>Restart the timers of the checks being registered, and renew or grant the instance's
+ *       leases.
+ *   <li>Write the differences if the keys are unchanged, and otherwise read them again.
+ *   <li>Revoke the leases that the instance no longer needs, and those granted by failed attempts.
  * </ol>
  *
- * <p>A client's change begins with an <i>optimistic attempt</i>, which takes one round trip: it
- * reads the keys locally, and sends its grants, its renewals and its write together. The write's
- * conditions detect a stale read. If there is nothing to write, a linearizable read runs alongside
- * the renewals instead. Unless all of that succeeds, the steps are repeated one after another, with
- * a linearizable read. So a stale read never decides that a change is rejected or unnecessary.
+ * <p>A client's edit begins with an <i>optimistic attempt</i>, which takes one round trip: it reads
+ * the keys locally, and sends its grants, renewals and write together. The write's conditions
+ * detect a stale read. If there is nothing to write, a linearizable read runs alongside the
+ * renewals instead. If any of this fails, the steps are retried sequentially with a linearizable
+ * read. An edit is therefore never rejected or skipped because of a stale read.
  *
- * <p>Revoking takes a second round trip. The response waits for it, because nothing else would
+ * <p>Revocation takes a second round trip. The response waits for it, because nothing else would
  * revoke the lease if the member crashed, and its TTL can be very long (G8).
  *
- * <p>A change may be called several times, and must have no effect but its result. What it throws
- * ends the request; an {@link IllegalArgumentException} becomes an error for the caller.
+ * <p>An edit callback may be invoked several times, and must have no side effects. An exception
+ * from it fails the request, and an {@link IllegalArgumentException} is reported to the client as
+ * an invalid argument.
  *
- * <p>One for each loop that uses it, and confined to that.
+ * <p>One instance per event loop, and confined to it.
  */
 public final class InstanceRegistrar {
 
-  /** An instance may grow by so much unasked: a full catalogue must not refuse its new status. */
+  /**
+   * How much an existing instance may grow without an admission check, so that a full catalog
+   * cannot reject a status change.
+   */
   private static final int FREE_GROWTH_BYTES = 2_048;
 
   private static final WireError TOO_LARGE =
       new TransportError(
           Code.INVALID_ARGUMENT, "mooring: the instance is too large for the catalog");
 
-  /** Makes the instance that a door registers. */
+  /** Builds the instance that an API registers. */
   @FunctionalInterface
   public interface Registration {
     /**
-     * Returns what is to be stored.
+     * Returns the instance to store.
      *
-     * @param own the stored instance if this door has registered it; otherwise null
+     * @param own the stored instance if the same API registered it, and otherwise null
      */
     Draft apply(@Nullable Draft own);
   }
 
-  /** Changes an instance that a door has registered. */
+  /** Modifies an instance on behalf of the API that registered it. */
   @FunctionalInterface
   public interface Update {
-    /** Returns what is to be stored, which may be the argument; null removes the instance. */
+    /** Returns the instance to store, which may be the argument, or null to remove it. */
     @Nullable Draft apply(Draft own);
   }
 
-  /** Changes, adds or removes an instance of any door. */
+  /** Modifies, adds or removes an instance, regardless of which API registered it. */
   @FunctionalInterface
   public interface Edit {
     /**
-     * Returns what is to be stored, which may be the argument; null for no instance.
+     * Returns the instance to store, which may be the argument, or null for no instance.
      *
-     * @param stored null if there is no such instance
+     * @param stored null if the instance does not exist
      */
     @Nullable Draft apply(@Nullable Draft stored);
   }
@@ -117,9 +122,9 @@ public final class InstanceRegistrar {
   private final long minTtlSeconds;
 
   /**
-   * Creates the registrar of a loop.
+   * Creates the registrar for one event loop.
    *
-   * @param minTtlSeconds the TTL that a lease gets if it asks for less
+   * @param minTtlSeconds the minimum lease TTL, to which shorter TTLs are raised
    */
   public InstanceRegistrar(
       Loop loop,
@@ -138,7 +143,7 @@ public final class InstanceRegistrar {
     this.minTtlSeconds = minTtlSeconds;
   }
 
-  /** Returns the requester of a write that no request causes, and which is made as root. */
+  /** Returns a requester with root access, for writes that the member makes on its own behalf. */
   public Requester member() {
     return Requester.member(loop);
   }
@@ -148,9 +153,9 @@ public final class InstanceRegistrar {
   }
 
   /**
-   * Adds or replaces an instance, and completes when this member's catalogue has it.
+   * Adds or replaces an instance. Completes once the write has reached this member's catalog.
    *
-   * @param door as in {@link Ownership}
+   * @param door the name of the registering API; see {@link Ownership}
    */
   public Future<Void> register(
       Requester requester, InstanceName name, String door, Registration registration) {
@@ -175,7 +180,10 @@ public final class InstanceRegistrar {
         && view.controls().get(name.controlKey().getBytes(UTF_8)) == null;
   }
 
-  /** Changes an instance of a door in place, and returns false if there is no such instance. */
+  /**
+   * Modifies an instance that the given API registered. Returns false if the instance does not
+   * exist.
+   */
   public Future<Boolean> update(
       Requester requester, InstanceName name, String door, Update update) {
     Edit change =
@@ -189,7 +197,7 @@ public final class InstanceRegistrar {
     return edit(requester, name, change);
   }
 
-  /** Removes an instance, and returns false if there is none. */
+  /** Removes an instance. Returns false if it does not exist. */
   public Future<Boolean> deregister(Requester requester, InstanceName name, String door) {
     Edit remove =
         stored -> {
@@ -202,10 +210,10 @@ public final class InstanceRegistrar {
   }
 
   /**
-   * Edits an instance whatever its door is. It is for what all doors have in common, such as the
-   * result of a check.
+   * Edits an instance without checking which API registered it. Use this for state that all APIs
+   * share, such as check results.
    *
-   * @return whether the instance existed before
+   * @return whether the instance existed before the edit
    */
   public Future<Boolean> edit(Requester requester, InstanceName name, Edit edit) {
     return edit(requester, name, edit, false);
@@ -213,12 +221,12 @@ public final class InstanceRegistrar {
 
   private Future<Boolean> edit(
       Requester requester, InstanceName name, Edit edit, boolean seemsNew) {
-    // Checked here, since an edit that changes nothing writes nothing, and may still renew.
+    // Check permissions up front, because a no-op edit writes nothing but may still renew leases.
     return requireWrite(requester, name)
         .compose(allowed -> new Editor(requester, name, edit).run(seemsNew));
   }
 
-  /** Fails unless the requester may write both keys of an instance. */
+  /** Fails unless the requester may write both the serving key and the standby key. */
   public Future<?> requireWrite(Requester requester, InstanceName name) {
     return requireWrite(requester, name.servingKey())
         .compose(allowed -> requireWrite(requester, name.standbyKey()));
@@ -228,7 +236,7 @@ public final class InstanceRegistrar {
     return access.local(requester.context(), () -> Access.writing(Keys.key(key).range()));
   }
 
-  /** Provides a lease with a TTL, and returns its ID. */
+  /** Provides a lease with a given TTL. */
   @FunctionalInterface
   private interface LeaseSource {
     /**
@@ -239,22 +247,22 @@ public final class InstanceRegistrar {
     Future<Long> renewOrGrant(long reusableId, long ttlSeconds, Claim claim);
   }
 
-  /** One edit, through all of its attempts. */
+  /** Carries out one edit, including all of its attempts. */
   private final class Editor {
     private final Requester requester;
     private final InstanceKeys.Reads reads;
     private final Edit edit;
 
-    /** What it may add to the catalogue; null until it needs that. */
+    /** The catalog memory reserved for this edit; null until it needs any. */
     private Admissions.@Nullable Grant admitted;
 
-    /** The leases that any attempt has granted. */
+    /** The leases granted by any attempt so far. */
     private final Set<Long> granted = new HashSet<>();
 
-    /** The leases that have no use if the latest attempt succeeds. */
+    /** The leases to revoke if the latest attempt succeeds. */
     private final Set<Long> unused = new HashSet<>();
 
-    /** Whether the write of the optimistic attempt was applied. */
+    /** Whether the optimistic attempt's write was applied. */
     private boolean written;
 
     Editor(Requester requester, InstanceName name, Edit edit) {
@@ -264,7 +272,8 @@ public final class InstanceRegistrar {
     }
 
     /**
-     * After a failure it revokes no lease, since a write that has timed out may still need it.
+     * Runs the edit. The final revocation is skipped on failure, because a write that timed out may
+     * still need its leases.
      *
      * @param seemsNew whether to assume that the keys are absent instead of reading them locally
      */
@@ -276,8 +285,9 @@ public final class InstanceRegistrar {
     }
 
     /**
-     * The member's own edits react to the catalog, which can be ahead of a local read. And a
-     * lagging member could commit a removal, but would time out before it revoked the leases.
+     * The member's own edits are excluded because they react to the catalog, which can be ahead of
+     * a local read. A lagging member is excluded because it could commit a removal and then time
+     * out before revoking the leases.
      */
     private boolean mayBeOptimistic(boolean seemsNew) {
       return (seemsNew || !requester.isMember())
@@ -323,11 +333,14 @@ public final class InstanceRegistrar {
           });
     }
 
-    /** Returns whether the keys were as assumed, and all leases were renewed. */
+    /**
+     * Performs the renewals and the write. Returns whether the keys were as assumed and all leases
+     * were renewed.
+     */
     private Future<Boolean> carryOut(
         InstanceKeys assumed, @Nullable Transaction write, List<Long> toRenew) {
       if (write == null && toRenew.isEmpty() && !requester.isCaughtUp()) {
-        return Future.succeededFuture(false); // the fallback begins with the read that is needed
+        return Future.succeededFuture(false); // the fallback starts with the required read
       }
       List<Future<Long>> ttls = toRenew.stream().map(leases::renew).toList();
       Future<Boolean> renewed =
@@ -341,7 +354,10 @@ public final class InstanceRegistrar {
       return confirmed.compose(same -> same ? renewed : Future.succeededFuture(false));
     }
 
-    /** Also returns false for a rejection that the fallback may avoid, or must clean up after. */
+    /**
+     * Returns false on a conflict, and also on a rejection that the fallback may avoid or must
+     * clean up after.
+     */
     private Future<Boolean> tryCommit(Transaction write) {
       return transactions
           .commit(requester, write)
@@ -356,11 +372,14 @@ public final class InstanceRegistrar {
                       : Future.failedFuture(cause));
     }
 
-    /** Revokes what the optimistic attempt has left unused, even if the edit then fails. */
+    /**
+     * Retries the edit sequentially. Revokes the optimistic attempt's unused leases even if the
+     * retry fails.
+     */
     private Future<Boolean> fallBack() {
       Future<?> released = release(requester, written ? unused : granted);
       granted.clear();
-      // Once something is written, an error must not say that nothing was applied (P7).
+      // Once a write has been applied, the error must not imply that nothing was (P7).
       return editInSteps()
           .recover(cause -> Future.failedFuture(written ? EtcdError.TIMEOUT.exception() : cause))
           .eventually(() -> released);
@@ -411,7 +430,7 @@ public final class InstanceRegistrar {
       return new Decision<>(keys.write(wanted), keys.before() != null);
     }
 
-    /** Gives a draft the leases that it asks for. */
+    /** Renews or grants the leases that the draft requests, and attaches them to it. */
     private Future<?> attachLeases(Draft wanted, @Nullable Draft before, LeaseSource source) {
       List<Future<?>> attached = new ArrayList<>();
       if (wanted.ownLeaseSeconds() > 0) {
@@ -423,7 +442,7 @@ public final class InstanceRegistrar {
       for (HealthCheck check : wanted.renewing()) {
         HealthCheck earlier = before == null ? null : before.check(check.id());
         long leaseId = earlier == null ? 0 : earlier.leaseId();
-        // A check that has lapsed in a full store needs a new lease to recover.
+        // An expired check needs a new lease to recover, even if the store is full.
         Claim claim = earlier == null ? Claim.NONE : Claim.RECOVERY;
         attached.add(
             obtain(source, leaseId, check.ttlSeconds(), claim)
@@ -439,7 +458,7 @@ public final class InstanceRegistrar {
       return source.renewOrGrant(fits ? leaseId : 0, ttlSeconds, claim);
     }
 
-    /** Renews a lease if it is alive; otherwise grants one. Returns the id. */
+    /** Renews the lease if it is still alive, and otherwise grants a new one. Returns its ID. */
     private Future<Long> renewOrGrant(long leaseId, long ttlSeconds, Claim claim) {
       return renewLease(requester, leaseId)
           .compose(
@@ -459,7 +478,7 @@ public final class InstanceRegistrar {
     }
   }
 
-  /** Returns the leases that members have granted for an instance and its checks. */
+  /** Returns the leases that members granted for an instance and its checks. */
   private static Set<Long> leasesOf(@Nullable Draft instance) {
     Set<Long> ids = new HashSet<>();
     if (instance != null) {
@@ -470,7 +489,10 @@ public final class InstanceRegistrar {
     return ids;
   }
 
-  /** A lease that has keys stays, since anyone may have written its id into a value. */
+  /**
+   * Revokes only leases that have no keys, because any client could have written a lease's ID into
+   * a value.
+   */
   private Future<?> release(Requester requester, Set<Long> leaseIds) {
     return Future.all(leaseIds.stream().map(id -> transactions.release(requester, id)).toList());
   }
@@ -486,7 +508,7 @@ public final class InstanceRegistrar {
     if (wanted == null || wanted.fitsCatalogue()) {
       return wanted;
     }
-    // A large value that was written directly must still get the results of its checks.
+    // An oversized value that was written directly must still receive its check results.
     boolean changedInPlace = wanted.equals(stored);
     if (wasTooLarge && changedInPlace) {
       return wanted;
@@ -495,10 +517,10 @@ public final class InstanceRegistrar {
   }
 
   /**
-   * Renews a lease, if the requester may write its keys: its id may come from a value that the
-   * requester has written.
+   * Renews a lease, provided that the requester may write its keys. The check is needed because the
+   * lease ID may come from a value that the requester wrote.
    *
-   * @return false if the lease has expired, and for 0
+   * @return false if the lease has expired or the ID is 0
    */
   public Future<Boolean> renewLease(Requester requester, long leaseId) {
     if (leaseId == 0) {
@@ -512,11 +534,12 @@ public final class InstanceRegistrar {
 
   /**
    * Like {@link #renewLease}, but completes only when this member has applied every write that was
-   * acknowledged before this call. Both take the same round trip.
+   * acknowledged before the call. The renewal and the catch-up share one round trip.
    *
-   * <p>A leader that has applied its whole log needs no linearizable read, which could otherwise
-   * make the renewal wait for a second round of heartbeats: it renews a lease only after a quorum
-   * has confirmed its term, so no other leader can have acknowledged a write before this call.
+   * <p>A leader that has applied its whole log skips the linearizable read, which could otherwise
+   * make the renewal wait for a second round of heartbeats. This is safe because it renews a lease
+   * only after a quorum has confirmed its term, so no other leader can have acknowledged a write
+   * before the call.
    */
   public Future<Boolean> renewAndCatchUp(Requester requester, long leaseId) {
     RaftStatus status = consensus.status();
@@ -533,7 +556,7 @@ public final class InstanceRegistrar {
                 : catchUp(requester).map(alive));
   }
 
-  /** Returns a view of the catalogue with every write that was acknowledged before this call. */
+  /** Returns a catalog view that includes every write that was acknowledged before the call. */
   public Future<CatalogueView> currentView(Requester requester) {
     return catchUp(requester).compose(caughtUp -> catalogue.current(loop));
   }
@@ -550,11 +573,12 @@ public final class InstanceRegistrar {
   }
 
   /**
-   * Serves a heartbeat without a write. This member may lag, so its catalogue only says which lease
-   * to try. It catches up beside the renewal, and the instance as it is then decides.
+   * Serves a heartbeat without a write. This member may be lagging, so its catalog only suggests
+   * which lease to try. The member catches up concurrently with that renewal, and the up-to-date
+   * instance determines the outcome.
    *
-   * @param leaseOf returns the lease that the heartbeat renews; 0 if a renewal is not enough
-   * @return the instance as the cluster has it; empty unless its lease was renewed
+   * @param leaseOf returns the lease that the heartbeat renews, or 0 if a renewal is not enough
+   * @return the up-to-date instance, or empty if its lease was not renewed
    */
   public Future<Optional<Instance>> renew(
       Requester requester, InstanceName name, ToLongFunction<Instance> leaseOf) {
@@ -580,8 +604,8 @@ public final class InstanceRegistrar {
   }
 
   /**
-   * Starts the time of a TTL check again, and sets its status. While that stays the same, nothing
-   * is written, not even a new reason.
+   * Renews a TTL check and sets its status. If the status is unchanged, nothing is written, not
+   * even a new reason.
    *
    * @return false if the cluster has no such TTL check
    */
@@ -635,11 +659,11 @@ public final class InstanceRegistrar {
   }
 
   /**
-   * Applies the control key, and makes the TTL checks critical whose keys have expired. It acts as
-   * root: the permission for a control key is enough to change the instance.
+   * Applies the instance's override, and marks TTL checks whose keys have expired as critical. This
+   * runs as root, so permission for the override key is enough to change the instance.
    *
-   * <p>The caller has seen the instance, so its control key is no longer {@linkplain
-   * OrphanedControls orphaned}.
+   * <p>The caller has seen the instance, so this also clears the override's {@linkplain
+   * OrphanedControls orphaned} mark.
    */
   Future<?> reconcile(InstanceName name) {
     InstanceKeys.Reads reads = new InstanceKeys.Reads(name);

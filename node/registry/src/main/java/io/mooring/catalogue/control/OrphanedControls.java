@@ -30,32 +30,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes the control keys whose instance has been gone for a retention time.
+ * Deletes overrides whose instance has been absent for the retention period.
  *
  * <pre>
- *              a sweep finds no instance          a sweep finds none, and the mark is old
- *   unmarked ────────────────────────────► marked ──────────────────────────────────────► deleted
- *            ◄────────────────────────────
- *              the {@link Reconciler} sees the instance, however briefly
+ *             a sweep finds no instance          still no instance, and the mark has expired
+ *  unmarked ────────────────────────────► marked ──────────────────────────────────────► deleted
+ *           ◄────────────────────────────
+ *             the {@link Reconciler} sees the instance, however briefly
  * </pre>
  *
- * <p>The mark is a time in the key's value, so it outlasts restarts, and {@link Retention} decides
- * when it is old. Every member with a retention time sweeps. The writes are conditional, so it does
- * not matter which of them is first, or leads. A key that is malformed or has a lease is left
- * alone.
+ * <p>The mark is a timestamp in the override's value, so it survives restarts. {@link Retention}
+ * decides when it has expired. Every member with a retention period sweeps. The writes are
+ * conditional, so it does not matter which member goes first or which is the leader. Overrides that
+ * are malformed or attached to a lease are left alone.
  *
- * <p>One for each member, confined to one loop.
+ * <p>One instance per member, confined to one event loop.
  */
 public final class OrphanedControls {
 
   private static final Logger LOG = LoggerFactory.getLogger(OrphanedControls.class);
 
-  /** For a week that is one sweep in each hour. */
+  /** With a retention period of one week, this is one sweep per hour. */
   private static final int SWEEPS_PER_RETENTION = 168;
 
   private static final long MIN_INTERVAL_MS = 1_000;
 
-  /** A failed sweep is repeated after this time at the latest. */
+  /** The maximum delay before a failed sweep is retried. */
   private static final long MAX_PAUSE_MS = TimeUnit.MINUTES.toMillis(1);
 
   private static final int PAGE_KEYS = 256;
@@ -72,7 +72,7 @@ public final class OrphanedControls {
   private long nextSweepNs;
   private Loop.@Nullable Timer timer;
 
-  /** Prepares the sweeps with the catalogue's retention time; for 0 there are none. */
+  /** Creates a sweeper with the catalog's retention period. A period of 0 disables it. */
   public OrphanedControls(
       Loop loop, Clock clock, Catalogue catalogue, InstanceRegistrar registrar) {
     this.loop = loop;
@@ -105,7 +105,7 @@ public final class OrphanedControls {
     start();
   }
 
-  /** Sweeps if that is due, after a sweep that is under way. It never fails. */
+  /** Waits for any sweep in progress, and then sweeps if one is due. Never fails. */
   public Future<Void> sweepIfDue() {
     lastSweep = lastSweep.compose(done -> isDue() ? sweep() : Future.succeededFuture());
     return lastSweep;
@@ -137,7 +137,7 @@ public final class OrphanedControls {
         .otherwiseEmpty();
   }
 
-  /** The control keys of a namespace that are not swept yet. */
+  /** The range of a namespace's override keys that remains to be swept. */
   private record Page(Namespace namespace, Keys keys) {}
 
   private void sweep(Deque<Page> pages, Retention.Cutoff cutoff, Promise<Void> swept) {
@@ -169,7 +169,7 @@ public final class OrphanedControls {
     for (StoredKey key : keys) {
       Transaction write = writeFor(view, namespace, key, cutoff);
       if (write != null) {
-        // A full store refuses a mark; that must not keep the keys of later pages.
+        // A full store rejects a mark, which must not prevent deletions on later pages.
         writes.add(registrar.transactions().commit(member(), write).otherwiseEmpty());
       }
     }
@@ -198,7 +198,7 @@ public final class OrphanedControls {
     return cutoff.covers(key.modRevision(), since) ? write.delete(key.key()) : null;
   }
 
-  /** Returns the instance that a control key names; null for a key of another form. */
+  /** Returns the instance that an override key refers to, or null if the key is malformed. */
   private static @Nullable InstanceName instanceOf(Namespace namespace, StoredKey key) {
     String path = key.key().substring(namespace.keys().control().length());
     int slash = path.lastIndexOf('/');

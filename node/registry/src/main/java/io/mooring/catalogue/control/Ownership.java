@@ -6,32 +6,33 @@ import io.mooring.api.error.WireError;
 import io.mooring.catalogue.Draft;
 
 /**
- * The one rule for which door may change an instance that exists. A door is named as in {@link
- * io.mooring.catalogue.Origin#via}; an instance whose program writes its own key belongs to none.
+ * Decides which API may modify an existing instance. APIs are named as in {@link
+ * io.mooring.catalogue.Origin#via}. An instance that writes its own key belongs to no API.
  *
  * <pre>
- *   the instance was registered                      replace, remove   change in place
- *   through this door                                yes               yes
- *   otherwise, and no running program keeps it       yes               OTHER_PROTOCOL
- *   otherwise, and a lease or a TTL check is alive   KEPT_BY_PROGRAM   OTHER_PROTOCOL
+ *  the instance was registered                      replace, remove   modify in place
+ *  through this API                                 yes               yes
+ *  another way, and has no lease or live TTL check  yes               OTHER_PROTOCOL
+ *  another way, and has a lease or live TTL check   KEPT_BY_PROGRAM   OTHER_PROTOCOL
  * </pre>
  *
- * A running program would register its instance again, so a replacement or a removal would not
- * last. A change in place needs the details of a protocol, which only its own instances have.
+ * A lease or live TTL check implies a running application, which would register its instance again,
+ * so a replacement or removal would not last. An in-place modification needs API-specific details,
+ * which only that API's own instances have.
  */
 public final class Ownership {
 
-  /** The door of the catalogue's own API. */
+  /** The name of the catalog's own JSON API. */
   public static final String JSON_API = "api";
 
-  /** Refuses a replacement or a removal. Over HTTP it is 409. */
+  /** The error for a rejected replacement or removal. It maps to HTTP 409. */
   public static final WireError KEPT_BY_PROGRAM =
       new TransportError(
           Code.ABORTED,
           "mooring: this instance belongs to a running application, which would register it again;"
               + " drain it instead");
 
-  /** Refuses a change in place. */
+  /** The error for a rejected in-place modification. */
   public static final WireError OTHER_PROTOCOL =
       new TransportError(
           Code.INVALID_ARGUMENT, "this instance was registered through a different API");
@@ -46,7 +47,10 @@ public final class Ownership {
     return !stored.via().isEmpty() && !belongsTo(JSON_API, stored);
   }
 
-  /** Returns whether a member has granted an instance's lease. The JSON API takes the caller's. */
+  /**
+   * Returns whether a member granted the instance's lease. The JSON API uses the caller's lease
+   * instead.
+   */
   static boolean hasOwnLease(Draft stored) {
     return stored.leaseId() != 0 && belongsToDialect(stored);
   }

@@ -14,20 +14,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies drains, weights and the end of TTL checks to the keys of instances, so that they reach
- * every reader of those keys even if the instance hangs.
+ * Applies drains, weights and TTL check expiries to instance keys, so that every reader of those
+ * keys sees them even if the instance is unresponsive.
  *
- * <p>Every member does so, and for control keys also the instance's own client. Their writes are
- * conditional and have the same result, so the first succeeds and the others change nothing. It
- * therefore does not matter which member leads, or whether that one has a catalogue.
+ * <p>Every member reconciles, and the instance's own client also applies its overrides. The writes
+ * are conditional and produce the same result, so the first one succeeds and the rest have no
+ * effect. It therefore does not matter which member is the leader, or whether the leader has a
+ * catalog.
  *
- * <p>One for each member, confined to one loop.
+ * <p>One instance per member, confined to one event loop.
  */
 public final class Reconciler {
 
   private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
 
-  /** The drain of a whole fleet must not crowd out the requests of clients. */
+  /** Limits concurrency, so that draining a whole fleet does not crowd out client requests. */
   private static final int MAX_ACTIVE = 32;
 
   private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -38,7 +39,7 @@ public final class Reconciler {
   private final List<Promise<Void>> awaitingIdle = new ArrayList<>();
   private int active;
 
-  /** Whether the log has a warning for the failures since the last success. */
+  /** Whether a warning has been logged since the last success. */
   private boolean warned;
 
   public Reconciler(Loop loop, InstanceRegistrar registrar, ReconcileQueue queue) {
@@ -47,13 +48,13 @@ public final class Reconciler {
     this.queue = queue;
   }
 
-  /** Begins to work through the queue. */
+  /** Starts processing the queue. */
   public void start() {
     queue.setListener(() -> loop.execute(this::pump));
     pump();
   }
 
-  /** Returns a future for the moment at which the queue is empty, and nothing is under way. */
+  /** Returns a future that completes when the queue is empty and nothing is in progress. */
   public Future<Void> idle() {
     Promise<Void> idle = loop.promise();
     awaitingIdle.add(idle);
@@ -86,7 +87,7 @@ public final class Reconciler {
 
   private void failed(InstanceName instance, Throwable cause) {
     if (cause instanceof EtcdException refused && refused.error() == EtcdError.STOPPED) {
-      loop.execute(this::release); // the next start finds the instance again
+      loop.execute(this::release); // the instance is queued again after a restart
       return;
     }
     if (!warned) {

@@ -1,10 +1,13 @@
 package io.mooring.catalogue.store;
 
-/** How current a read is. */
+/** The consistency level of a read. */
 public enum Consistency {
-  /** It has all that this member has applied. It needs no leader, and may lag. */
+  /**
+   * A serializable read, which sees everything that this member has applied. It needs no leader,
+   * and may be stale.
+   */
   LOCAL,
 
-  /** It has every write that the cluster has acknowledged before. It needs a leader. */
+  /** Sees every write that the cluster acknowledged before the read. It needs a leader. */
   LINEARIZABLE
 }

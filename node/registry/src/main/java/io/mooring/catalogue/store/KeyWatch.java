@@ -6,31 +6,37 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reports which keys change, without their values. Confined to its loop; its owner closes it. */
+/**
+ * A watch that reports changed keys without their values. Confined to its event loop. The owner
+ * must close it.
+ */
 public final class KeyWatch {
 
   /** A put or a delete of a key. */
   public record Change(String key, long revision, boolean deleted) {}
 
   /**
-   * Receives the changes. It is called in the middle of the work of the member's watches: it may
-   * close the watch at once, but must leave all other requests to a later turn of the loop.
+   * Receives the changes. It is called while the member is dispatching watch events, so it may
+   * close the watch immediately, but must defer all other requests to a later event loop task.
    */
   public interface Listener {
 
-    /** Returns whether further changes must wait until {@link KeyWatch#resume}. */
+    /** Returns true to pause delivery until {@link KeyWatch#resume} is called. */
     default boolean isFull() {
       return false;
     }
 
     /**
-     * Handles one or more changes, in order. Bytes of a key that are not UTF-8 arrive as U+FFFD.
+     * Handles one or more changes, in order. Invalid UTF-8 in a key is replaced with U+FFFD.
      *
-     * @param revision that of the store when they were sent
+     * @param revision the store's revision when the changes were sent
      */
     void onChanges(long revision, List<Change> changes);
 
-    /** Called if the watch ends by itself, as when a compaction has removed the next changes. */
+    /**
+     * Called if the server cancels the watch, for example because its next changes have been
+     * compacted.
+     */
     void onEnd();
   }
 
@@ -40,7 +46,10 @@ public final class KeyWatch {
     this.watch = watch;
   }
 
-  /** Watches keys from a revision above 0. Fails unless the requester may read them. */
+  /**
+   * Starts watching at {@code fromRevision}, which must be positive. Fails unless the requester may
+   * read the keys.
+   */
   public static Future<KeyWatch> open(
       LocalClient client, Requester requester, Keys keys, long fromRevision, Listener listener) {
     return client
@@ -49,12 +58,12 @@ public final class KeyWatch {
         .map(KeyWatch::new);
   }
 
-  /** Continues after the listener was {@linkplain Listener#isFull full}. */
+  /** Resumes delivery after the listener was {@linkplain Listener#isFull full}. */
   public void resume() {
     watch.drained();
   }
 
-  /** Ends the watch. Further calls have no effect. */
+  /** Cancels the watch. Idempotent. */
   public void close() {
     watch.close();
   }

@@ -4,15 +4,16 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Chooses the ids of leases, so that those of one second are neighbours in the store. With ids that
- * are entirely random, each grant would change other pages of the engine. Not thread-safe.
+ * Generates lease IDs such that those issued within the same second are adjacent in the store. With
+ * fully random IDs, each grant would dirty different engine pages. Not thread-safe.
  *
  * <pre>
- *   | 0 | 23 random bits, the same for a second | 40 random bits |
+ *  | 0 | 23 random bits, fixed for one second | 40 random bits |
  * </pre>
  *
- * A client that took an id first would get another's key on its lease. In one second it can try
- * fewer than a millionth of the ids.
+ * IDs must remain hard to guess, because a client that took an ID first would get another client's
+ * key attached to its lease. Within one second, a client can try fewer than a millionth of the
+ * possible IDs.
  */
 final class LeaseIds {
 
@@ -22,17 +23,17 @@ final class LeaseIds {
 
   private final Random random;
 
-  /** 0 before the first id. */
+  /** 0 until the first ID is generated. */
   private long prefix;
 
   private long prefixChosenNs;
 
-  /** Creates a source of ids, which are as unpredictable as its random numbers. */
+  /** Creates a generator whose IDs are only as unpredictable as {@code random}. */
   LeaseIds(Random random) {
     this.random = random;
   }
 
-  /** Returns an id above 0. */
+  /** Returns a positive ID. */
   long next(long nowNs) {
     if (prefix == 0 || nowNs - prefixChosenNs >= PREFIX_LIFE_NS) {
       prefix = random.nextLong(1, 1L << PREFIX_BITS);

@@ -5,7 +5,7 @@ import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.base.Check;
 import java.util.List;
 
-/** What some {@link Read}s have found, all in one state of the store. Immutable. */
+/** The results of one or more {@link Read}s, all from the same state of the store. Immutable. */
 public final class ReadResult {
 
   private final List<Read> reads;
@@ -16,7 +16,10 @@ public final class ReadResult {
     this.response = response;
   }
 
-  /** Returns the first key of a read; one that does not {@link StoredKey#exists exist} if none. */
+  /**
+   * Returns the first key that a read found, or a key that does not {@link StoredKey#exists exist}
+   * if it found none.
+   */
   public StoredKey one(Read read) {
     RangeResponse found = responseTo(read);
     return found.getKvsCount() == 0
@@ -24,22 +27,22 @@ public final class ReadResult {
         : StoredKey.of(found.getKvs(0));
   }
 
-  /** Returns the keys of a read. */
+  /** Returns all keys that a read found. */
   public List<StoredKey> all(Read read) {
     return responseTo(read).getKvsList().stream().map(StoredKey::of).toList();
   }
 
-  /** Returns the number of keys in the range of a read, whatever its limit is. */
+  /** Returns the number of keys in a read's range, regardless of its limit. */
   public long count(Read read) {
     return responseTo(read).getCount();
   }
 
-  /** Returns whether the limit of a read has left keys out. */
+  /** Returns whether a read's limit truncated its result. */
   public boolean hasMore(Read read) {
     return responseTo(read).getMore();
   }
 
-  /** Returns the revision of the store at the time of the reads. */
+  /** Returns the store's revision at the time of the reads. */
   public long revision() {
     return response.getHeader().getRevision();
   }

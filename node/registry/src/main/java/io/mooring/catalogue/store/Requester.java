@@ -8,13 +8,16 @@ import io.mooring.service.call.PasswordLogins;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The credentials and the deadline with which the registry reads and writes for one request. It
- * also remembers whether the member has caught up since the request arrived, so that a request with
- * several steps needs only one linearizable read. Confined to its loop.
+ * The credentials and deadline with which the registry reads and writes on behalf of one request.
+ * It also remembers whether the member has caught up since the request arrived, so that a request
+ * with several steps needs only one linearizable read. Confined to its event loop.
  */
 public final class Requester {
 
-  /** Work that no request causes is repeated if it fails, so it need not wait long. */
+  /**
+   * The timeout for the member's own background work. It can be short, because such work is
+   * retried.
+   */
   private static final long OWN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
 
   private final CallContext context;
@@ -24,30 +27,37 @@ public final class Requester {
     this.context = context;
   }
 
-  /** Returns the requester of a call. */
   public static Requester of(CallContext context) {
     return new Requester(context);
   }
 
-  /** Returns the member itself, which acts as root, for work on a loop that no request causes. */
+  /**
+   * Returns a requester with root access, for the member's own background work on an event loop.
+   */
   public static Requester member(Loop loop) {
     return of(new CallContext(loop, loop.nowNs() + OWN_TIMEOUT_NS, Credentials.MEMBER, false));
   }
 
-  /** Returns these credentials with a deadline from now on, as for a query that has waited. */
+  /**
+   * Returns a requester with the same credentials and a new deadline, for example after a blocking
+   * query has waited.
+   */
   public Requester withTimeout(long timeoutNs) {
     return withDeadline(context.loop().nowNs() + timeoutNs);
   }
 
   /**
-   * Returns these credentials with the deadline of another requester. The audit log names that one
-   * as the author of the writes.
+   * Returns a requester with these credentials and the deadline of {@code other}. The audit log
+   * attributes its writes to {@code other}.
    */
   public Requester withDeadlineOf(Requester other) {
     return of(other.context.derive(other.context.deadlineNs(), context.credentials()));
   }
 
-  /** Returns these credentials for work that must outlast the client's connection and deadline. */
+  /**
+   * Returns a requester with the same credentials, for cleanup that must outlast the client's
+   * connection and deadline.
+   */
   Requester forCleanup() {
     return withDeadline(Math.max(context.deadlineNs(), context.loop().nowNs() + OWN_TIMEOUT_NS));
   }
@@ -56,7 +66,7 @@ public final class Requester {
     return of(context.derive(deadlineNs, context.credentials()));
   }
 
-  /** Returns whether the member acts as itself, and not as a client. */
+  /** Returns whether the member is acting on its own behalf rather than for a client. */
   public boolean isMember() {
     return context.credentials().equals(Credentials.MEMBER);
   }
@@ -71,23 +81,29 @@ public final class Requester {
     return caughtUp;
   }
 
-  /** Returns the cheapest way to read every write that was acknowledged before the request. */
+  /**
+   * Returns the cheapest consistency level that sees every write that was acknowledged before the
+   * request.
+   */
   public Consistency consistency() {
     return caughtUp ? Consistency.LOCAL : Consistency.LINEARIZABLE;
   }
 
-  /** Returns a text that two requesters share only if they have sent the same password, or none. */
+  /**
+   * Returns a string that is equal for two requesters only if both sent the same password, or
+   * neither sent one.
+   */
   public String fingerprint() {
     PasswordLogins.Password password = context.credentials().password();
     return password == null ? "" : password.fingerprint();
   }
 
-  /** Returns the context of a write with a claim on the reserve of a full store. */
+  /** Returns the context for a write that may use a full store's reserve, up to the given claim. */
   CallContext context(Claim claim) {
     return claim == Claim.NONE ? context : context.onReserve(claim);
   }
 
-  /** Returns the form in which the services of the member take it. */
+  /** Returns the context to pass to the member's services. */
   public CallContext context() {
     return context;
   }

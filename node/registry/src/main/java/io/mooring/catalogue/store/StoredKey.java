@@ -7,7 +7,7 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 
 /**
- * What a read has found in one key. An absent key has an empty value, and its revisions are 0.
+ * A key as returned by a read. An absent key has an empty value, and its revisions are 0.
  *
  * @param leaseId 0 for none
  */
@@ -27,7 +27,7 @@ public record StoredKey(
     return new StoredKey(key, ByteString.EMPTY, 0, 0, 0);
   }
 
-  /** Returns what a read would find if a key is absent. */
+  /** Returns the result of reading a key that does not exist. */
   public static StoredKey absent(String key) {
     return absent(ByteString.copyFromUtf8(key));
   }
@@ -40,12 +40,15 @@ public record StoredKey(
     return keyBytes.toStringUtf8();
   }
 
-  /** Returns the value as text. */
+  /** Returns the value decoded as UTF-8. */
   public String text() {
     return value.toStringUtf8();
   }
 
-  /** Returns the value as a new object; an empty one if the key is absent or holds no object. */
+  /**
+   * Parses the value into a new JSON object, which is empty if the key is absent or its value is
+   * not an object.
+   */
   public JsonObject json() {
     try {
       return value.isEmpty() ? new JsonObject() : JsonText.object(text());

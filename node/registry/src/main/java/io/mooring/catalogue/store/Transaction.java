@@ -10,28 +10,29 @@ import io.mooring.api.etcdserverpb.TxnRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds writes that take effect together, in their order, if all conditions hold. Each method
- * changes this object and returns it. Not thread-safe.
+ * Builds a transaction: writes that are applied atomically and in order if all conditions hold.
+ * Each method modifies this object and returns it. Not thread-safe.
  *
- * <p>A full store refuses it only if it {@linkplain #put puts} a value, unless it is {@link
- * #claiming} the reserve. So deletes always pass, together with the marks that they {@link #touch}.
+ * <p>A full store rejects a transaction only if it {@linkplain #put puts} a value without {@link
+ * #claiming} the reserve. Deletes are therefore always accepted, along with any marker keys that
+ * they {@link #touch}.
  */
 public final class Transaction {
 
   private final TxnRequest.Builder request = TxnRequest.newBuilder();
 
-  /** The most of the reserve that all of its steps may use. */
+  /** The highest claim on the reserve that every step qualifies for. */
   private Claim claimOfSteps = Claim.REMOVAL;
 
-  /** Null unless it is stated. */
+  /** The explicit claim, which takes precedence; null if none was set. */
   private @Nullable Claim statedClaim;
 
-  /** Adds the condition that a key is as a read has found it, present or absent. */
+  /** Requires that a key is unchanged since it was read, whether it was present or absent. */
   public Transaction ifUnchanged(StoredKey found) {
     return ifModRevision(new Keys(found.keyBytes(), ByteString.EMPTY), found.modRevision());
   }
 
-  /** Adds the condition that a key was last written at a revision; 0 for an absent key. */
+  /** Requires that a key has the given mod revision, which is 0 for an absent key. */
   public Transaction ifModRevision(String key, long modRevision) {
     return ifModRevision(Keys.key(key), modRevision);
   }
@@ -46,12 +47,12 @@ public final class Transaction {
     return this;
   }
 
-  /** Adds the condition that none of some keys exists. */
+  /** Requires that none of the keys exists. */
   public Transaction ifAbsent(Keys keys) {
     return ifModRevision(keys, 0);
   }
 
-  /** Adds the condition that a key exists, and has a value. */
+  /** Requires that a key exists and has the given value. */
   public Transaction ifValue(String key, ByteString value) {
     request.addCompare(
         Compare.newBuilder()
@@ -69,12 +70,12 @@ public final class Transaction {
     return put(key, value, 0);
   }
 
-  /** Writes a key that ends with a lease; 0 for none. */
+  /** Puts a key attached to a lease, or to none if {@code leaseId} is 0. */
   public Transaction put(String key, String value, long leaseId) {
     return put(key, ByteString.copyFromUtf8(value), leaseId);
   }
 
-  /** Writes a key that ends with a lease; 0 for none. */
+  /** Puts a key attached to a lease, or to none if {@code leaseId} is 0. */
   public Transaction put(String key, ByteString value, long leaseId) {
     limitClaimTo(Claim.NONE);
     return addPut(key, value, leaseId);
@@ -87,7 +88,7 @@ public final class Transaction {
     return this;
   }
 
-  /** Writes a key of which only the revision counts. */
+  /** Puts an empty marker key, of which only the mod revision matters. */
   public Transaction touch(String key) {
     return addPut(key, ByteString.EMPTY, 0);
   }
@@ -104,14 +105,20 @@ public final class Transaction {
     return this;
   }
 
-  /** Adds a transaction as one step. Its conditions see the store before any write of this one. */
+  /**
+   * Adds a nested transaction as one step. Its conditions are evaluated before any write of the
+   * outer transaction.
+   */
   public Transaction nested(Transaction inner) {
     limitClaimTo(inner.claim());
     request.addSuccess(inner.asStep());
     return this;
   }
 
-  /** Adds what happens if a condition fails: the writes of another transaction, under its own. */
+  /**
+   * Sets the failure branch: if a condition fails, {@code alternative} runs instead, subject to its
+   * own conditions.
+   */
   public Transaction otherwise(Transaction alternative) {
     limitClaimTo(alternative.claim());
     if (alternative.request.getCompareCount() == 0) {
@@ -122,13 +129,16 @@ public final class Transaction {
     return this;
   }
 
-  /** States how much of the reserve its puts may use, since they take something out or back in. */
+  /**
+   * Sets how much of a full store's reserve the puts may use, because they take something out of
+   * service or return it to service.
+   */
   public Transaction claiming(Claim claim) {
     statedClaim = claim;
     return this;
   }
 
-  /** Lets a full store take its puts, since they belong to a removal or a release. */
+  /** Lets the puts succeed in a full store, because they are part of a removal or a release. */
   public Transaction onReserve() {
     return claiming(Claim.REMOVAL);
   }

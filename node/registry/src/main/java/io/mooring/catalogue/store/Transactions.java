@@ -21,11 +21,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Runs the reads and writes of the registry. A future fails with the refusal of the KV service,
- * such as a missing permission or leader. A write that has timed out may still take effect, and is
- * never repeated here.
+ * Executes the registry's reads and writes. Futures fail with the KV service's error, such as
+ * permission denied or no leader. A write that times out may still be applied, and is never retried
+ * here.
  *
- * <p>One for each loop that uses it, and confined to that.
+ * <p>One instance per event loop, and confined to it.
  */
 public final class Transactions {
 
@@ -33,10 +33,10 @@ public final class Transactions {
    * The outcome of a transaction.
    *
    * @param succeeded whether its conditions held
-   * @param nestedSucceeded whether the branch that ran has a nested transaction, and the conditions
-   *     of the first of them held
-   * @param deletedCount keys that the branch has deleted, without those of nested transactions
-   * @param revision that of the store afterwards
+   * @param nestedSucceeded whether the executed branch contains a nested transaction, and the
+   *     conditions of the first one held
+   * @param deletedCount the number of keys that the branch deleted, excluding nested transactions
+   * @param revision the store's revision afterward
    */
   public record Result(
       boolean succeeded, boolean nestedSucceeded, long deletedCount, long revision) {
@@ -62,7 +62,7 @@ public final class Transactions {
   /**
    * The result of an update.
    *
-   * @param revision that of its write; without one, that of its reads
+   * @param revision the revision of its write, or of its reads if it wrote nothing
    */
   public record Updated<T>(T result, long revision) {}
 
@@ -86,17 +86,20 @@ public final class Transactions {
     this.turns = turns;
   }
 
-  /** Returns transactions whose reads fail with {@link Code#RESOURCE_EXHAUSTED} beyond a size. */
+  /**
+   * Returns a variant whose reads fail with {@link Code#RESOURCE_EXHAUSTED} if the response exceeds
+   * the given size.
+   */
   public Transactions withMaxReplyBytes(int bytes) {
     return new Transactions(client, bytes, leaseIds, turns);
   }
 
-  /** Makes some reads in one state of the store. */
+  /** Executes the reads atomically. */
   public Future<ReadResult> read(Requester requester, Consistency consistency, Read... reads) {
     return read(requester, consistency, List.of(reads));
   }
 
-  /** Makes some reads in one state of the store. */
+  /** Executes the reads atomically. */
   public Future<ReadResult> read(Requester requester, Consistency consistency, List<Read> reads) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (Read read : reads) {
@@ -110,15 +113,15 @@ public final class Transactions {
   }
 
   /**
-   * Reads what the reply to an applied write shows. Any failure becomes {@link
-   * ReplyBuffer#WRITTEN}, since a refusal would say that the write was not applied (P7).
+   * Reads the data for the response to a write that has been applied. Any failure becomes {@link
+   * ReplyBuffer#WRITTEN}, because a rejection would imply that the write was not applied (P7).
    */
   public Future<ReadResult> readAfterWrite(Requester requester, List<Read> reads) {
     return read(requester, Consistency.LINEARIZABLE, reads)
         .recover(cause -> Future.failedFuture(ReplyBuffer.WRITTEN.exception()));
   }
 
-  /** Runs a transaction once. */
+  /** Executes a transaction once, without retrying. */
   public Future<Result> commit(Requester requester, Transaction transaction) {
     return client
         .txn(requester.context(transaction.claim()), transaction.request())
@@ -126,24 +129,24 @@ public final class Transactions {
   }
 
   /**
-   * Reads keys, decides on a write, and commits that. If a condition of the write fails, it begins
-   * again, for as long as the requester's deadline allows. Updates that contend take {@link Turns}.
+   * Reads keys, decides on a write, and commits it. If a condition of the write fails, the update
+   * is retried until the requester's deadline. Contending updates are serialized by {@link Turns}.
    *
-   * @param reads they are linearizable
-   * @param decide called once for each attempt; what it throws ends the update
+   * @param reads executed linearizably
+   * @param decide called once per attempt; an exception from it fails the update
    */
   public <T> Future<T> update(
       Requester requester, List<Read> reads, Function<ReadResult, Decision<T>> decide) {
     return updateAsync(requester, reads, found -> Future.succeededFuture(decide.apply(found)));
   }
 
-  /** Like {@link #update}, for a decision that needs further requests, such as for a lease. */
+  /** Like {@link #update}, for a decision that needs additional requests, such as a lease grant. */
   public <T> Future<T> updateAsync(
       Requester requester, List<Read> reads, Function<ReadResult, Future<Decision<T>>> decide) {
     return new Update<>(requester, reads, decide).run().map(Updated::result);
   }
 
-  /** Like {@link #update}, for a caller that reports the revision. */
+  /** Like {@link #update}, but also returns the revision. */
   public <T> Future<Updated<T>> updateWithRevision(
       Requester requester, List<Read> reads, Function<ReadResult, Decision<T>> decide) {
     return new Update<>(requester, reads, decide.andThen(Future::succeededFuture)).run();
@@ -154,12 +157,12 @@ public final class Transactions {
     return turns.hasLineFor(reads);
   }
 
-  /** Returns whether a request has failed with a refusal. */
+  /** Returns whether a failure was caused by the given etcd error. */
   public static boolean isRefusal(Throwable cause, EtcdError refusal) {
     return cause instanceof EtcdException refused && refused.error() == refusal;
   }
 
-  /** Returns whether a write was refused because the store is full, for whatever reason. */
+  /** Returns whether a write was rejected because the store is full, for any reason. */
   public static boolean isStoreFull(Throwable cause) {
     return isRefusal(cause, EtcdError.NO_SPACE)
         || (cause instanceof EtcdException refused
@@ -168,36 +171,36 @@ public final class Transactions {
   }
 
   /**
-   * Grants a lease, and returns its id.
+   * Grants a lease, and returns its ID.
    *
-   * @param claim that of the write which needs it
+   * @param claim the claim of the write that needs the lease
    */
   public Future<Long> grant(Requester requester, long ttlSeconds, Claim claim) {
     return client.grant(requester.context(claim), ttlSeconds);
   }
 
-  /** Grants a lease that a full store refuses. */
+  /** Grants a lease with no claim on the reserve, so a full store rejects it. */
   public Future<Long> grant(Requester requester, long ttlSeconds) {
     return grant(requester, ttlSeconds, Claim.NONE);
   }
 
-  /** Grants the lease of a transaction that is {@link Transaction#onReserve}. */
+  /** Grants a lease for a transaction that is marked {@link Transaction#onReserve}. */
   public Future<Long> grantOnReserve(Requester requester, long ttlSeconds) {
     return grant(requester, ttlSeconds, Claim.REMOVAL);
   }
 
   /**
-   * Revokes a lease unless it has keys, even if the client has disconnected. It never fails: such a
-   * lease would expire anyway.
+   * Revokes a lease unless it has keys, even if the client has disconnected. Failures are ignored,
+   * because an unused lease expires anyway.
    */
   public Future<Void> release(Requester requester, long leaseId) {
     return client.revokeIfEmpty(requester.forCleanup().context(), leaseId).otherwiseEmpty();
   }
 
   /**
-   * Proposes the grant of a lease, and returns its id at once. A transaction that is committed next
-   * can use the lease in the same round of Raft. If the grant is refused, lost or overtaken, that
-   * transaction fails with {@code LEASE_NOT_FOUND}, and has no effect.
+   * Proposes a lease grant, and returns the lease ID immediately. A transaction that is committed
+   * next can use the lease in the same Raft round. If the grant is rejected, lost or overtaken,
+   * that transaction fails with {@code LEASE_NOT_FOUND} and has no effect.
    */
   public long beginGrant(Requester requester, long ttlSeconds, Claim claim) {
     long leaseId = leaseIds.next(requester.context().loop().nowNs());

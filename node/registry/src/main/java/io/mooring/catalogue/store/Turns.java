@@ -13,21 +13,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Lines up the updates of one loop that contend for a key. Side by side, only one of them would
- * succeed in each round of Raft, and some might never. A key has a line from the first conflict
- * until the last update in it has ended.
+ * Serializes the updates on one event loop that contend for a key. If they ran concurrently, only
+ * one would succeed per Raft round, and some could starve. A key has a queue from its first
+ * conflict until the last queued update finishes.
  *
- * <p>The heads of the lines of other loops and members still contend, and the leader's would always
- * be first. So a line pauses after each update, while one that has lost repeats at once.
+ * <p>The heads of the queues on different event loops and members still contend, and the leader's
+ * would always win. A queue therefore pauses after each update, whereas an update that lost retries
+ * immediately.
  *
- * <p>Confined to its loop.
+ * <p>Confined to its event loop.
  */
 final class Turns {
 
-  /** A pause is a random part of the time that the update took, which may include an election. */
+  /**
+   * Caps the pause, which is a random fraction of the update's duration. That duration may include
+   * an election.
+   */
   private static final long MAX_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** By the first key of a read: the end of the last turn in its line. */
+  /**
+   * For each queue, keyed by a read's first key, the future that completes when its last update has
+   * left.
+   */
   private final Map<ByteString, Future<Void>> lastTurns = new HashMap<>();
 
   private final Random random;
@@ -40,7 +47,7 @@ final class Turns {
     return !lastTurns.isEmpty() && keysOf(reads).stream().anyMatch(lastTurns::containsKey);
   }
 
-  /** Runs an update after all that are in line for one of its keys. */
+  /** Runs an update after all updates that are already queued for any of its keys. */
   <T> Future<T> take(Loop loop, List<Read> reads, Supplier<Future<T>> update) {
     List<ByteString> keys = keysOf(reads);
     List<Future<Void>> ahead = keys.stream().map(lastTurns::get).filter(Objects::nonNull).toList();

@@ -1,9 +1,10 @@
 /**
- * The store as the registry uses it: named reads, conditional writes, and the one retry of a read,
- * a comparison and a write. Each request passes the KV service with the credentials of a {@link
- * io.mooring.catalogue.store.Requester}, so it meets the same checks as that of a client.
+ * The registry's interface to the store: named reads, conditional writes, and the shared
+ * read-compare-write retry loop. Start with {@link io.mooring.catalogue.store.Transactions}. Each
+ * request goes through the KV service with the credentials of a {@link
+ * io.mooring.catalogue.store.Requester}, so it is subject to the same checks as a client request.
  *
- * <p>It runs on the loop of its caller, and never blocks.
+ * <p>The package runs on the caller's event loop, and never blocks.
  *
  * <p>Internal: not a supported API.
  */

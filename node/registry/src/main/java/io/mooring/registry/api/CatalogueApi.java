@@ -32,16 +32,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does what the routes of the API ask for. Each request begins at the {@link CatalogueService},
- * which finds its user. One for each client loop, and confined to it.
+ * Implements the API's list and watch routes. Every request is authenticated by the {@link
+ * CatalogueService}. One instance per client event loop, and confined to it.
  */
 public final class CatalogueApi {
 
   /**
-   * What all client loops share.
+   * The state that all client event loops share.
    *
-   * @param heldLeases asks the leader for the ids of the leases that the expiry guard holds
-   * @param streams counts the open streams of changes
+   * @param heldLeases asks the leader for the IDs of the leases whose expiry the guard is deferring
+   * @param streams the number of open change streams
    */
   public record Shared(
       Catalogue catalogue,
@@ -61,9 +61,9 @@ public final class CatalogueApi {
   private boolean stopping;
 
   /**
-   * Creates the API of a loop.
+   * Creates the API for one event loop.
    *
-   * @param calls tells when the member stops
+   * @param calls signals when the member is shutting down
    */
   public CatalogueApi(Loop loop, Shared shared, CatalogueService service, CallDispatcher calls) {
     this.loop = loop;
@@ -95,7 +95,8 @@ public final class CatalogueApi {
   }
 
   private Future<Lists> lists(CallContext context, Arguments arguments) {
-    // The view first: the reader's state is then at least as new, and has the leases of the view.
+    // Get the catalog view first, so that the reader's state is at least as new and includes the
+    // view's leases.
     return catalogue
         .current(loop)
         .compose(view -> service.reader(context).map(reader -> new Lists(reader, view, arguments)));
@@ -155,7 +156,7 @@ public final class CatalogueApi {
 
   // Streams.
 
-  /** Completes when the stream has begun. */
+  /** Opens a change stream. Completes when the stream has started. */
   Future<Void> watch(CallContext context, Arguments arguments, RoutingContext routing) {
     return service
         .reader(context)
@@ -202,7 +203,7 @@ public final class CatalogueApi {
         });
   }
 
-  /** An open response would delay the stop by seconds. */
+  /** Ends all streams, because an open response would delay shutdown by seconds. */
   private void stop() {
     stopping = true;
     List.copyOf(streams).forEach(stream -> stream.end(EtcdError.STOPPED));

@@ -35,7 +35,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the JSON of the API for one reader, who sees only the control keys that it may read. */
+/** Builds the API's JSON for one user, omitting overrides that the user may not read. */
 public final class CatalogueJson {
 
   private final Reader reader;
@@ -45,7 +45,9 @@ public final class CatalogueJson {
     this(reader, Map.of());
   }
 
-  /** Creates a writer that knows the remaining time of some leases, by their ids. */
+  /**
+   * Creates a builder that includes the given remaining lease times, which are keyed by lease ID.
+   */
   CatalogueJson(Reader reader, Map<Long, Long> remainingNs) {
     this.reader = reader;
     this.remainingNs = remainingNs;
@@ -57,7 +59,7 @@ public final class CatalogueJson {
         .put("incomplete", view.isIncomplete(namespace));
   }
 
-  /** Adds the id of the cluster to whose history the revision of an answer belongs. */
+  /** Adds the cluster ID, which identifies the history that the response's revision belongs to. */
   static JsonObject withCluster(JsonObject answer, long clusterId) {
     return answer.put("cluster", Long.toHexString(clusterId));
   }
@@ -164,7 +166,8 @@ public final class CatalogueJson {
             .put("ttlSeconds", lease == null ? null : lease.ttlSeconds());
     Long ns = remainingNs.get(id);
     if (ns != null) {
-      // The leader reports exactly 0 for a held lease, and less for one that it is revoking.
+      // The leader reports exactly 0 for a lease whose expiry is deferred, and a negative time for
+      // one that it is revoking.
       json.put("remainingMs", Math.max(0, TimeUnit.NANOSECONDS.toMillis(ns))).put("held", ns == 0);
     }
     return json;
@@ -198,14 +201,20 @@ public final class CatalogueJson {
         .put("orphaned", orphaned);
   }
 
-  /** Returns the answer to a change of an instance's control key, which may now be absent. */
+  /**
+   * Returns the response to a request that modified an instance's override, which may no longer
+   * exist.
+   */
   public static JsonObject controlAnswer(CatalogueView view, InstanceName name, boolean orphaned) {
     Control control = view.controls().get(name.controlKey().getBytes(UTF_8));
     return header(view, name.service().namespace())
         .put("control", control == null ? null : control(control, orphaned));
   }
 
-  /** Adds to such an answer whether the callers of the instances will notice the change. */
+  /**
+   * Adds to a {@link #controlAnswer} whether the override will affect the instances' callers, with
+   * a warning if it may not.
+   */
   public static JsonObject withEffect(JsonObject answer, List<Instance> instances) {
     List<String> foreign =
         instances.stream()
@@ -224,7 +233,7 @@ public final class CatalogueJson {
                 + " clients, still send it traffic.");
   }
 
-  /** Returns whether the reader sees no instance to which a control key applies. */
+  /** Returns whether the user can see no instance that the override applies to. */
   boolean isOrphaned(CatalogueView view, Control control) {
     Service service = view.service(control.service());
     return service == null

@@ -28,12 +28,14 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The routes of the catalogue's API, their arguments and their statuses. One for each loop. */
+/**
+ * Defines the catalog API's routes, their arguments and their status codes. One instance per event
+ * loop.
+ */
 public final class CatalogueRoutes extends JsonApi {
 
   private static final String PREFIX = "/catalogue/v1/";
 
-  /** The size limit of a request body. */
   public static final int MAX_BODY_BYTES = 8 << 10;
 
   private static final WireError TOO_LARGE =
@@ -45,7 +47,7 @@ public final class CatalogueRoutes extends JsonApi {
 
   private static final Set<String> NO_STRINGS = Set.of("endpoints", "weight", "metadata", "checks");
 
-  /** What serves the routes of a loop. */
+  /** The route handlers of one event loop. */
   public record Handlers(CatalogueApi lists, Controls controls, Registrations registrations) {}
 
   /** Every route, with the names of its arguments. */
@@ -72,7 +74,6 @@ public final class CatalogueRoutes extends JsonApi {
     final String method;
     final String path;
 
-    /** The names of its arguments. */
     @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
     final List<String> arguments;
 
@@ -88,10 +89,10 @@ public final class CatalogueRoutes extends JsonApi {
   private @Nullable Handlers handlers;
 
   /**
-   * Creates the routes of a loop.
+   * Creates the routes for one event loop.
    *
-   * @param enabled if not, each request gets an error that says so
-   * @param newHandlers called at the first request, so that a start loads none of it
+   * @param enabled if false, every request fails with an error saying that the catalog is disabled
+   * @param newHandlers called on the first request, so that startup does not load the handlers
    */
   public CatalogueRoutes(
       HttpPipeline.Parts pipeline, boolean enabled, Supplier<Handlers> newHandlers) {
@@ -100,7 +101,7 @@ public final class CatalogueRoutes extends JsonApi {
     this.newHandlers = newHandlers;
   }
 
-  /** Adds all paths below {@code /catalogue/v1/}. */
+  /** Adds all paths under {@code /catalogue/v1/}. */
   public void addTo(Router router) {
     if (enabled) {
       Stream.of(Route.values()).forEach(this::add);
@@ -124,7 +125,8 @@ public final class CatalogueRoutes extends JsonApi {
     if (!route.method.equals("POST")) {
       return Arguments.ofQuery(queryOf(exchange), route.arguments);
     }
-    // No form can send this type, whatever headers an old browser leaves out.
+    // An HTML form cannot send this content type, which prevents CSRF even if an old browser omits
+    // its origin headers.
     String type = exchange.header("Content-Type").split(";", 2)[0].strip();
     if (!type.equalsIgnoreCase(HttpReply.JSON)) {
       throw NOT_JSON.exception();
@@ -183,7 +185,7 @@ public final class CatalogueRoutes extends JsonApi {
       exchange.watches(
           new HttpTraffic.Interest(new ServiceName(namespace, name)::equals, /* byName= */ true));
     } else if (exchange.header(BrowserGuard.CONSOLE_HEADER).isEmpty()) {
-      // The console follows all services, and is the caller of none.
+      // The console watches all services but calls none, so it is not listed as their watcher.
       exchange.watches(
           new HttpTraffic.Interest(
               service -> service.namespace().equals(namespace), /* byName= */ false));
@@ -195,7 +197,10 @@ public final class CatalogueRoutes extends JsonApi {
     return json.map(body -> reply(200, body));
   }
 
-  /** Behind a proxy, the password in a request of the console is the proxy's. */
+  /**
+   * Also accepts Basic credentials, except in console requests, where they are meant for a reverse
+   * proxy.
+   */
   @Override
   public Login login(HttpServerRequest request) {
     Login token = super.login(request);
@@ -233,7 +238,7 @@ public final class CatalogueRoutes extends JsonApi {
     return error.equals(NOT_JSON) ? 415 : HttpErrors.status(error);
   }
 
-  /** The line break is for a terminal. */
+  /** Appends a newline, for readability in a terminal. */
   @Override
   protected HttpReply reply(int status, Buffer json) {
     return super.reply(status, json.appendByte((byte) '\n'));

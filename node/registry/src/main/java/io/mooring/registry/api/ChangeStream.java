@@ -26,15 +26,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One response of {@code GET watch}. It keeps only a {@link CatalogueCursor}, so a client that does
- * not read costs no memory. Confined to its client loop.
+ * One streaming response to {@code GET watch}. It keeps only a {@link CatalogueCursor}, so a client
+ * that stops reading costs no memory. Confined to its client event loop.
  */
 final class ChangeStream {
 
-  /** Proxies close a response that is silent for long, and a client can tell a dead member. */
+  /**
+   * The interval between progress events, which keep proxies from closing an idle stream and let
+   * clients detect a dead member.
+   */
   private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(10);
 
-  // What one turn does; other calls of the loop come in between.
+  // The limits of one batch. Other calls on the event loop run between batches.
   private static final int TURN_CHANGES = 1_000;
   private static final int TURN_BYTES = 32 << 10;
 
@@ -53,7 +56,10 @@ final class ChangeStream {
   private Subscriptions.@Nullable Subscription subscription;
   private Reader reader;
 
-  /** The client is at this revision, although the catalogue has had no change since its own. */
+  /**
+   * The client's starting revision if that is ahead of the catalog's last change, and otherwise 0.
+   * Changes up to it are not sent.
+   */
   private long knownUpTo;
 
   private boolean progressDue;
@@ -61,7 +67,7 @@ final class ChangeStream {
   private boolean closed;
   private Loop.@Nullable Timer progress;
 
-  /** Checks the arguments, and writes nothing yet. */
+  /** Validates the arguments. Nothing is written until {@link #start}. */
   ChangeStream(
       CallContext context,
       Subscriptions subscriptions,
@@ -84,15 +90,16 @@ final class ChangeStream {
     var unused = Lists.selection(reader, arguments);
   }
 
-  /** Returns what streams subscribe to: a service, or all services of a namespace. */
+  /** Returns the subjects that streams can subscribe to: the change's service and its namespace. */
   static List<Object> subjectsOf(Change change) {
     ServiceName service = change.service();
     return service.ofNodes() ? List.of() : List.of(service, service.namespace());
   }
 
   /**
-   * Returns whether the client's revision belongs to the history of this store, as far as that can
-   * be known. A restore makes another cluster; a forced new cluster may lack the newest revisions.
+   * Returns whether the client's revision belongs to this store's history, as far as that can be
+   * determined. A restore creates a different cluster, and a forced new cluster may be missing the
+   * latest revisions.
    */
   Future<Boolean> continuesHistory() {
     return wantedCluster == access.clusterId()
@@ -107,7 +114,7 @@ final class ChangeStream {
     response
         .setChunked(true)
         .putHeader(HttpHeaders.CONTENT_TYPE, "application/x-ndjson")
-        .putHeader("X-Accel-Buffering", "no") // or nginx holds the lines back
+        .putHeader("X-Accel-Buffering", "no") // stops nginx from buffering the stream
         .drainHandler(drained -> schedule());
     long after = wantedAfter < 0 ? view.revision() : wantedAfter;
     Buffer lines = Buffer.buffer();
@@ -135,7 +142,7 @@ final class ChangeStream {
             });
   }
 
-  /** Sends what is new, in a later turn of the loop. */
+  /** Schedules an event loop task that sends the pending changes. */
   private void schedule() {
     nextTurn.schedule();
   }
@@ -174,7 +181,7 @@ final class ChangeStream {
     }
   }
 
-  /** Turns changes into lines, until it has enough for one write. */
+  /** Encodes changes as JSON lines until there are enough for one write. */
   private final class Turn implements CatalogueCursor.Follower {
     private final Buffer lines;
     private final Selection selection = Lists.selection(reader, arguments);
@@ -205,7 +212,7 @@ final class ChangeStream {
     }
   }
 
-  /** Ends the response with a line that says why. */
+  /** Ends the response with an error event. */
   void end(WireError error) {
     if (!closed && !response.closed() && !response.ended()) {
       Buffer line = Buffer.buffer();
@@ -219,7 +226,10 @@ final class ChangeStream {
     }
   }
 
-  /** Stops its wake-ups, when the response has ended or its client has disconnected. */
+  /**
+   * Cancels the subscription and the progress timer. Called when the response has ended or the
+   * client has disconnected.
+   */
   void close() {
     closed = true;
     if (subscription != null) {

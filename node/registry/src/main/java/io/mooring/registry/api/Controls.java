@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
 
-/** The routes that drain an instance or change its weight. Confined to one client loop. */
+/** The routes that drain an instance or change its weight. Confined to one client event loop. */
 public final class Controls {
 
   private final Loop loop;
@@ -69,7 +69,7 @@ public final class Controls {
     return edit(context, arguments, (caller, old) -> ControlValue.weighted(old, weight));
   }
 
-  /** Changes the control key of an instance that exists. */
+  /** Modifies the override of an existing instance. */
   private Future<Buffer> edit(
       CallContext context, Arguments arguments, BiFunction<Reader, String, String> edit) {
     InstanceName name = nameOf(arguments);
@@ -90,7 +90,10 @@ public final class Controls {
                                         CatalogueJson.withEffect(answer, instances).toBuffer())));
   }
 
-  /** A drain of a mistyped id would seem to work, and the instance would keep its traffic. */
+  /**
+   * Fails if the caller can see no such instance. Otherwise, draining a mistyped ID would appear to
+   * succeed while the instance kept receiving traffic.
+   */
   private static List<Instance> target(CatalogueView view, Reader caller, Arguments arguments) {
     String name = arguments.required("service");
     String id = arguments.required("id");

@@ -32,7 +32,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the list that one request asks for, from one view. Any thread. */
+/** Builds the list for one request from one catalog view. It may be used from any thread. */
 final class Lists {
 
   private final Reader reader;
@@ -50,7 +50,7 @@ final class Lists {
     this.namespace = arguments.namespace();
   }
 
-  /** Returns the instances that a reader may see, and that have the metadata of {@code meta}. */
+  /** Selects the instances that the user may read and that match the {@code meta} arguments. */
   static Selection selection(Reader reader, Arguments arguments) {
     Selection selection = Selection.of(reader::mayRead);
     for (String entry : arguments.all("meta")) {
@@ -88,9 +88,10 @@ final class Lists {
   }
 
   /**
-   * Finds a page of instances.
+   * Finds one page of instances.
    *
-   * @param leases only instances with one of these; null for all
+   * @param leases restricts the result to instances attached to one of these leases; null for no
+   *     restriction
    */
   Page<Found> instances(@Nullable LongSet leases) {
     Selection ofAnyStatus = selectionOfAnyStatus(leases);
@@ -135,7 +136,7 @@ final class Lists {
     }
   }
 
-  /** Returns the service that the request names, or else all of its namespace. */
+  /** Returns the requested service, or all services in the namespace if none was specified. */
   private TreeCursor<Service> namedServices() {
     if (arguments.optional("service") == null) {
       return view.servicesIn(namespace);
@@ -148,9 +149,7 @@ final class Lists {
     return selection.mayRead(key) && Namespace.ofKey(new String(key, UTF_8)).equals(namespace);
   }
 
-  /**
-   * Returns the namespaces in which the reader sees an instance, or has just seen the last one go.
-   */
+  /** Lists the namespaces in which the user can see an instance or a recently vanished service. */
   JsonObject namespaces(long nowMs) {
     Selection selection = Selection.of(reader::mayRead);
     Map<String, int[]> counts = new TreeMap<>();
@@ -187,7 +186,7 @@ final class Lists {
         .put("problems", listed);
   }
 
-  /** Has no pages, since Prometheus knows none. */
+  /** Not paginated, because Prometheus does not support pagination. */
   List<byte[]> prometheusTargets(HttpMemory budget) {
     Selection selection = withStatus(selectionOfAnyStatus(null), status());
     try (EncodingBuffer groups = new EncodingBuffer(budget)) {

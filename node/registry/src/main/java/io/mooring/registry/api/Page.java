@@ -13,9 +13,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of a list. It is offered all items in their order, counts them, and keeps its part. A
- * page begins after the position of the last item of the page before, so items that come and go
- * between two requests do not shift the others.
+ * Collects one page of a list. The caller offers every item in order, and the page counts them all
+ * but keeps only its own. A page starts after the position of the previous page's last item, so
+ * items that are added or removed between requests don't shift the others.
  */
 final class Page<T> {
 
@@ -24,7 +24,7 @@ final class Page<T> {
   private static final int DEFAULT_ITEMS = 100;
   private static final int MAX_ITEMS = 1_000;
 
-  /** A page of very large items ends early. */
+  /** A page of very large items ends early, at this size. */
   static final int MAX_BYTES = 1 << 20;
 
   private static final HexFormat HEX = HexFormat.of();
@@ -32,7 +32,7 @@ final class Page<T> {
   private final int limit;
   private final List<T> items = new ArrayList<>();
 
-  // The position after which the page begins, and then that of its last item.
+  // Initially the position after which the page starts, and then the position of its last item.
   private byte[] group = NO_BYTES;
   private byte[] key = NO_BYTES;
 
@@ -40,7 +40,7 @@ final class Page<T> {
   private long bytes;
   private boolean more;
 
-  /** Reads {@code limit} and {@code page}. */
+  /** Reads the {@code limit} and {@code page} arguments. */
   Page(Arguments arguments) {
     limit = limit(arguments);
     String token = arguments.optional("page");
@@ -108,7 +108,7 @@ final class Page<T> {
     return items;
   }
 
-  /** Returns the answer, with the items under a name. */
+  /** Returns the response, with the items in the field {@code name}. */
   JsonObject toJson(
       CatalogueView view, Namespace namespace, String name, Function<T, JsonObject> json) {
     return CatalogueJson.header(view, namespace)

@@ -8,10 +8,13 @@ import io.vertx.core.json.JsonObject;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Instances in the format of Prometheus's HTTP service discovery. */
+/** Formats instances for Prometheus HTTP service discovery. */
 final class PrometheusTargets {
 
-  /** No metadata can thus replace a label that Prometheus obeys, such as the address. */
+  /**
+   * This prefix keeps metadata from overriding labels that Prometheus interprets, such as the
+   * address.
+   */
   private static final String META = "__meta_mooring_";
 
   private static final Pattern NOT_IN_LABELS = Pattern.compile("[^A-Za-z0-9_]");

@@ -31,8 +31,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The routes that add, renew and remove instances for programs that keep no key themselves. One for
- * each client loop, and confined to it.
+ * The routes that register, renew and deregister instances for applications that don't write their
+ * own keys. One instance per client event loop, and confined to it.
  */
 public final class Registrations {
 
@@ -88,7 +88,10 @@ public final class Registrations {
         .compose(stored -> describe(context, name));
   }
 
-  /** Like {@link #register}, but fails if the service has an instance with that ID or address. */
+  /**
+   * Like {@link #register}, but fails if the service already has an instance with the same ID or
+   * address.
+   */
   Future<Buffer> create(CallContext context, Arguments arguments) {
     Draft wanted = draft(arguments);
     InstanceName name = wanted.name();
@@ -114,7 +117,7 @@ public final class Registrations {
         .compose(stored -> describe(context, name));
   }
 
-  /** Returns whether the caller can see an instance at an address, under any ID or framework. */
+  /** Returns whether the caller can see an instance at an address, with any ID or framework. */
   private Future<Boolean> isListed(CallContext context, ServiceName name, String address) {
     return registrar
         .currentView(Requester.of(context))
@@ -132,7 +135,9 @@ public final class Registrations {
                         }));
   }
 
-  /** Registering again changes no status: a probe keeps its result. */
+  /**
+   * Carries over the stored probe results, so that registering again does not change the status.
+   */
   private static Draft replace(@Nullable Draft stored, Draft wanted) {
     for (HealthCheck check : wanted.checks()) {
       HealthCheck earlier = stored == null ? null : stored.check(check.id());
@@ -147,7 +152,7 @@ public final class Registrations {
     Map<String, String> metadata = arguments.strings("metadata");
     long weight = arguments.number("weight", 1, Integer.MAX_VALUE, 0);
     if (weight > 0 || !metadata.containsKey("weight")) {
-      // Always stored, because frameworks differ in the weight that they assume for none.
+      // Always store a weight, because frameworks have different defaults.
       metadata.put("weight", weight > 0 ? Long.toString(weight) : "100");
     }
     List<String> endpoints = arguments.array("endpoints", String.class);

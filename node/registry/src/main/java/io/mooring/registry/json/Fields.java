@@ -14,44 +14,53 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the fields of a JSON object. A field whose value is null is absent.
+ * Reads typed fields from a JSON object. A field whose value is null is treated as absent.
  *
- * <p>Protocols differ in how names match, in what a value of another type means, and in the wording
- * of their errors. A {@link Syntax} states these three, and nested objects inherit it. One thread
- * at a time.
+ * <p>APIs differ in how they match field names, how they treat a value of the wrong type, and how
+ * they word their errors. A {@link Syntax} specifies all three, and nested objects inherit it. Not
+ * thread-safe.
  */
 public class Fields {
 
-  /** How a wanted name matches the name of a field. An exact match always wins. */
+  /**
+   * How a requested name is matched against field names. An exact match always takes precedence.
+   */
   public enum Names {
     EXACT,
-    /** As Go's decoder matches them. */
+    /** Case-insensitive, like Go's JSON decoder. */
     ANY_CASE,
-    /** Like {@link #ANY_CASE}, and {@code check_id} is {@code CheckID}. */
+    /**
+     * Like {@link #ANY_CASE}, but also ignores underscores, so {@code check_id} matches {@code
+     * CheckID}.
+     */
     ANY_CASE_OR_UNDERSCORES
   }
 
-  /** What a value of another type than the wanted one means. */
+  /** How a value of the wrong type is treated. */
   public enum Types {
-    /** It is a fault. */
+    /** It is an error. */
     STRICT,
     /**
-     * Numbers and booleans are texts, and their texts are numbers and booleans, as in XML and in a
-     * query. An empty text counts as absent unless a text is wanted. All else is a fault.
+     * Numbers and booleans are converted to and from strings, as in XML and query parameters. An
+     * empty string is treated as absent unless a string is requested. Any other mismatch is an
+     * error.
      */
     CONVERTED,
-    /** It counts as absent, but a number may be a text. Only a missing field is a fault. */
+    /**
+     * It is treated as absent, except that a string is accepted as a number. Only a missing
+     * required field is an error.
+     */
     TOLERANT
   }
 
   /**
-   * A field that breaks a rule.
+   * A validation error for one field.
    *
-   * @param rule what follows the name in a message, such as {@code must be text}
+   * @param rule the text that follows the name in the message, such as {@code must be a string}
    */
   public record Fault(Kind kind, String name, String rule) {
 
-    /** The rules that protocols word differently. */
+    /** The categories of error, which APIs word differently. */
     public enum Kind {
       MISSING,
       TYPE,
@@ -66,19 +75,19 @@ public class Fields {
   }
 
   /**
-   * The conventions of a protocol.
+   * The conventions of an API.
    *
-   * @param errors creates what the methods of the reader throw
+   * @param errors creates the exceptions that the accessors throw
    */
   public record Syntax(Names names, Types types, Function<Fault, RuntimeException> errors) {}
 
-  /** More digits may not fit a long. */
+  /** A number with more digits may overflow a long. */
   private static final int MAX_DIGITS = 18;
 
   private final JsonObject json;
   private final Syntax syntax;
 
-  /** The names of the fields by their folded forms; null until a name has no exact match. */
+  /** Maps normalized names to actual field names; null until a lookup finds no exact match. */
   private @Nullable Map<String, String> foldedNames;
 
   public Fields(JsonObject json, Syntax syntax) {
@@ -87,8 +96,8 @@ public class Fields {
   }
 
   /**
-   * Reads a stored value, which any client may have written. Only {@link #required} throws, with an
-   * {@link IllegalArgumentException}.
+   * Creates a tolerant reader for a stored value, which any client may have written. Only {@link
+   * #required} throws, with an {@link IllegalArgumentException}.
    */
   public static Fields tolerant(JsonObject json, Names names) {
     return new Fields(
@@ -96,19 +105,19 @@ public class Fields {
         new Syntax(names, Types.TOLERANT, fault -> new IllegalArgumentException(fault.text())));
   }
 
-  /** Parses a duration as Go writes it, such as {@code 1m30s}; null if it is malformed. */
+  /** Parses a Go duration, such as {@code 1m30s}. Returns null if it is malformed. */
   public static @Nullable Long parseDurationNs(String text) {
     return GoDuration.parse(text);
   }
 
   // Values of any type.
 
-  /** Returns the object itself, and no copy. */
+  /** Returns the underlying object, not a copy. */
   public final JsonObject json() {
     return json;
   }
 
-  /** Returns the value of a field, whatever its type; null if it is absent. */
+  /** Returns a field's value of any type, or null if it is absent. */
   public @Nullable Object value(String name) {
     Object exact = json.getValue(name);
     if (exact != null || syntax.names == Names.EXACT) {
@@ -135,7 +144,7 @@ public class Fields {
     return value(name) != null;
   }
 
-  /** Returns whether a field has another value than Go's zero value of its type. */
+  /** Returns whether a field differs from Go's zero value for its type. */
   public final boolean isSet(String name) {
     return !isZero(value(name));
   }
@@ -155,9 +164,9 @@ public class Fields {
     return value == null || Set.<Object>of("", false, 0).contains(value);
   }
 
-  // Texts.
+  // Strings.
 
-  /** Returns a text; null if it is absent. */
+  /** Returns a string, or null if it is absent. */
   public final @Nullable String optional(String name) {
     Object value = value(name);
     if (value == null) {
@@ -170,18 +179,18 @@ public class Fields {
     return null;
   }
 
-  /** Returns a text; empty if it is absent. */
+  /** Returns a string, which is empty if it is absent. */
   public final String text(String name) {
     return Objects.requireNonNullElse(optional(name), "");
   }
 
-  /** Returns a text, or another if it is absent or empty. */
+  /** Returns a string, or {@code ifEmpty} if it is absent or empty. */
   public final String text(String name, String ifEmpty) {
     String text = text(name);
     return text.isEmpty() ? ifEmpty : text;
   }
 
-  /** Returns a text that must be present, and may be empty. */
+  /** Returns a string that must be present, but may be empty. */
   public final String required(String name) {
     String text = optional(name);
     if (text == null) {
@@ -192,7 +201,7 @@ public class Fields {
 
   // Booleans, numbers and durations.
 
-  /** Returns a boolean; false if it is absent. */
+  /** Returns a boolean, or false if it is absent. */
   public final boolean isTrue(String name) {
     Object value = nonText(name);
     if (value == null || value instanceof Boolean) {
@@ -205,7 +214,7 @@ public class Fields {
     return false;
   }
 
-  /** Returns a whole number, which may be negative. */
+  /** Returns an integer, which may be negative. */
   public final long number(String name, long absent) {
     Object value = nonText(name);
     if (value == null) {
@@ -215,7 +224,7 @@ public class Fields {
       try {
         return Long.parseLong(value.toString());
       } catch (NumberFormatException malformed) {
-        // Refused below, like a value of another type.
+        // Rejected below, like a value of the wrong type.
       }
     }
     refuse(Fault.Kind.TYPE, name, "must be an integer");
@@ -223,9 +232,9 @@ public class Fields {
   }
 
   /**
-   * Returns a whole number in a range.
+   * Returns an integer within an inclusive range.
    *
-   * @param min 0 or more
+   * @param min must not be negative
    */
   public final long number(String name, long min, long max, long absent) {
     Object value = nonText(name);
@@ -253,7 +262,10 @@ public class Fields {
         && text.chars().allMatch(digit -> digit >= '0' && digit <= '9');
   }
 
-  /** Returns a duration such as {@code 10s}, or a number of nanoseconds; 0 if it is absent. */
+  /**
+   * Returns a duration that is given as a string such as {@code 10s} or as a number of nanoseconds,
+   * or 0 if it is absent.
+   */
   public final long durationNs(String name) {
     Object value = value(name);
     if (value == null || value.equals("")) {
@@ -274,7 +286,7 @@ public class Fields {
 
   // Objects and arrays.
 
-  /** Returns a nested object; an empty one if it is absent. */
+  /** Returns a nested object, which is empty if it is absent. */
   public final Fields object(String name) {
     Object value = nonText(name);
     if (value instanceof JsonObject object) {
@@ -287,8 +299,8 @@ public class Fields {
   }
 
   /**
-   * Returns a nested object of texts as a sorted map, which the caller may change. Its keys are
-   * exact, and a null in it is an empty text. A tolerant reader gives any other value as its JSON.
+   * Returns a nested object of strings as a mutable sorted map. Keys are not normalized, and null
+   * values become empty strings. A tolerant reader returns any other value as its JSON text.
    */
   public final Map<String, String> strings(String name) {
     Map<String, String> strings = new TreeMap<>();
@@ -302,18 +314,19 @@ public class Fields {
     return strings;
   }
 
-  /** Returns an array of objects; empty if it is absent. */
+  /** Returns an array of objects, which is empty if it is absent. */
   public final List<Fields> objects(String name) {
     return array(name, JsonObject.class).stream().map(it -> new Fields(it, syntax)).toList();
   }
 
-  /** Returns an array of texts; empty if it is absent. */
+  /** Returns an array of strings, which is empty if it is absent. */
   public final List<String> texts(String name) {
     return array(name, String.class);
   }
 
   /**
-   * Returns an array; empty if it is absent. A tolerant reader leaves out elements of another type.
+   * Returns an array, which is empty if it is absent. A tolerant reader skips elements of the wrong
+   * type.
    *
    * @param type {@link String} or {@link JsonObject}
    */
@@ -328,9 +341,12 @@ public class Fields {
     return elements;
   }
 
-  // Faults.
+  // Errors.
 
-  /** Returns the value of a field for which no text is wanted. */
+  /**
+   * Returns the value of a field that is not expected to be a string. With {@link Types#CONVERTED},
+   * an empty string is treated as absent.
+   */
   private @Nullable Object nonText(String name) {
     Object value = value(name);
     return syntax.types == Types.CONVERTED && "".equals(value) ? null : value;
@@ -347,7 +363,7 @@ public class Fields {
     }
   }
 
-  /** Returns the protocol's exception for a field that breaks a rule. */
+  /** Returns the API's exception for an invalid field. */
   public final RuntimeException error(Fault.Kind kind, String name, String rule) {
     return syntax.errors.apply(new Fault(kind, name, rule));
   }

@@ -1,5 +1,6 @@
 /**
- * Reads the fields of JSON objects, for requests and for stored values. Any thread.
+ * Typed access to the fields of JSON objects, for both requests and stored values. See {@link
+ * io.mooring.registry.json.Fields}, which is not tied to any particular thread.
  *
  * <p>Internal: not a supported API.
  */

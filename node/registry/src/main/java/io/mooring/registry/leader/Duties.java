@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  */
 public final class Duties {
 
-  /** The duty of probing instances. That of a dialect has the dialect's name. */
+  /** The duty of probing instances. A compatibility API's duty is named after that API. */
   public static final String PROBES = "probes";
 
   private final long memberId;
@@ -30,7 +30,7 @@ public final class Duties {
     this.status = status;
   }
 
-  /** States that this member can do a duty. To be called while the member starts. */
+  /** Declares that this member can perform a duty. Call this during startup. */
   public void offer(String duty) {
     offered.add(duty);
   }
@@ -40,15 +40,19 @@ public final class Duties {
   }
 
   /**
-   * Replaces what is known of the other members.
+   * Replaces the known offers of the other members.
    *
-   * @param byMemberId those that are connected and have been asked; no duty for one that cannot say
+   * @param byMemberId the offers of each connected member that has been queried; an empty set for a
+   *     member that cannot report them
    */
   void update(Map<Long, Set<String>> byMemberId) {
     offeredByOthers = Map.copyOf(byMemberId);
   }
 
-  /** Returns Raft's term if this member is responsible; else {@link LeaderTask#STANDING_BY}. */
+  /**
+   * Returns the Raft term if this member is responsible for the duty, and otherwise {@link
+   * LeaderTask#STANDING_BY}.
+   */
   public long termOf(String duty) {
     RaftStatus now = status.get();
     boolean responsible = now.leaderId() == memberId || standsIn(duty, now.leaderId());

@@ -11,38 +11,42 @@ import org.slf4j.LoggerFactory;
  * Runs a {@link Duty} while this member is responsible for it.
  *
  * <pre>
- *                 responsible: start()
- *   standing by ─────────────────────────► on duty ──► tick(), once in each period
- *               ◄─────────────────────────
- *                 no longer, a new term, or closed: stop()
+ *                becomes responsible: start()
+ *  standing by ─────────────────────────► on duty ──► tick(), once per period
+ *              ◄─────────────────────────
+ *                no longer responsible, new term, or closed: stop()
  * </pre>
  *
- * <p>It looks once in each period, so it notices a change that late, and for so long two members
- * may both be on duty. A duty must be safe then, as conditional writes are. Confined to its loop.
+ * <p>Responsibility is checked once per period, so a change can go unnoticed for that long, and two
+ * members may be on duty in the meantime. A duty must tolerate that, for example by using
+ * conditional writes. Confined to its event loop.
  */
 public final class LeaderTask {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTask.class);
 
-  /** The term of a member that is not responsible. */
+  /** The term value that indicates that this member is not responsible. */
   public static final long STANDING_BY = 0;
 
-  /** Work that one member does for the cluster. All methods run on the task's loop. */
+  /** Work that one member does for the cluster. All methods run on the task's event loop. */
   public interface Duty {
 
-    /** Begins a term. Another member may have been on duty since the last one. */
+    /**
+     * Called when a term of duty starts. Another member may have been on duty since the previous
+     * one.
+     */
     default void start() {}
 
     /**
-     * Does what is due. No further tick begins before the future has completed, also not in a new
-     * term. A failure is only logged, since the next tick tries again.
+     * Performs the work that is due. The next tick does not start until the future completes, even
+     * in a new term. A failure is only logged, because the next tick retries.
      */
     Future<?> tick();
 
-    /** Ends a term. The future of the last tick may not have completed yet. */
+    /** Called when a term of duty ends. The last tick may still be in progress. */
     default void stop() {}
 
-    /** Returns true while it has no work, so that no timer runs until the task is woken. */
+    /** Returns true if there is no work, in which case no timer runs until the task is woken. */
     default boolean isIdle() {
       return false;
     }
@@ -59,10 +63,12 @@ public final class LeaderTask {
   private boolean closed;
 
   /**
-   * Creates a task that does nothing until it is first {@linkplain #wake woken}.
+   * Creates a task that is idle until it is first {@linkplain #wake woken}.
    *
-   * @param term Raft's term while this member is responsible, and otherwise {@link #STANDING_BY}
-   * @param periodNs asked after each look. Tasks with the same period share a wake-up of the loop
+   * @param term supplies the Raft term while this member is responsible, and otherwise {@link
+   *     #STANDING_BY}
+   * @param periodNs evaluated after each responsibility check. Tasks with the same period share an
+   *     event loop wakeup.
    */
   public LeaderTask(Loop loop, LongSupplier term, LongSupplier periodNs, Duty duty) {
     this.loop = loop;
@@ -71,7 +77,7 @@ public final class LeaderTask {
     this.duty = duty;
   }
 
-  /** Looks now whether this member is responsible, and ticks if so. */
+  /** Checks immediately whether this member is responsible, and ticks if so. */
   public void wake() {
     if (closed) {
       return;
@@ -86,12 +92,12 @@ public final class LeaderTask {
     }
   }
 
-  /** Returns whether the duty is between its start and its stop. */
+  /** Returns whether the duty has been started and not yet stopped. */
   public boolean isOnDuty() {
     return servedTerm != STANDING_BY;
   }
 
-  /** Stops the duty for good. */
+  /** Stops the duty permanently. */
   public void close() {
     closed = true;
     cancelTimer();

@@ -22,21 +22,22 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns the {@link RegistrySettings} and the {@link Duties} of the other members, and raises a
- * danger while their settings differ from this member's.
+ * Collects the {@link RegistrySettings} and {@link Duties} of the other members, and raises a
+ * health warning while their settings differ from this member's.
  *
- * <p>Settings change only with a restart, so a member is asked once for each connection to it. A
- * member whose own settings are not {@linkplain RegistrySettings#inUse in use} only answers. If two
- * differ in what matters, one of them therefore asks. Confined to one loop.
+ * <p>Settings change only on restart, so each member is queried once per connection. A member whose
+ * own settings are not {@linkplain RegistrySettings#inUse in use} responds to queries but sends
+ * none. If two members differ in a way that matters, at least one of them therefore sends a query.
+ * Confined to one event loop.
  */
 public final class MemberSurvey {
 
-  /** The topic of its inquiries. */
+  /** The peer query topic. */
   public static final String TOPIC = "registry";
 
   private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** This member among the others. */
+  /** This member's identity and its access to the rest of the cluster. */
   public record Cluster(
       long memberId,
       Consensus consensus,
@@ -45,14 +46,15 @@ public final class MemberSurvey {
       Supplier<Inquiries> inquiries) {}
 
   /**
-   * What another member has answered.
+   * The outcome of querying another member.
    *
-   * @param difference how it differs, as the rest of a sentence; empty if it does not
-   * @param definite false if it has not answered, so that it is asked again
+   * @param difference how that member differs, phrased to follow its name in a sentence; empty if
+   *     it does not
+   * @param definite false if the member did not respond, in which case it is queried again
    */
   private record Answer(Set<String> duties, String difference, boolean definite) {}
 
-  /** One connection to another member. */
+  /** The survey's state for one connection to another member. */
   private static final class Other {
     final long firstSeenNs;
     @Nullable Answer answer;
@@ -71,9 +73,9 @@ public final class MemberSurvey {
   private boolean closed;
 
   /**
-   * Creates a survey that asks nothing until it is started.
+   * Creates a survey that sends no queries until it is started.
    *
-   * @param danger from {@link #declareIn}
+   * @param danger the health warning returned by {@link #declareIn}
    */
   public MemberSurvey(
       Loop loop, Cluster cluster, RegistrySettings settings, Dangers.Danger danger) {
@@ -83,12 +85,12 @@ public final class MemberSurvey {
     this.danger = danger;
   }
 
-  /** Declares the danger of members that differ. */
+  /** Declares the health warning for mismatched settings. */
   public static Dangers.Danger declareIn(Dangers dangers) {
     return dangers.declare("settings-differ", "Members have different registry settings");
   }
 
-  /** Looks for new connections from now on. */
+  /** Starts checking periodically for new connections. */
   public void start() {
     if (settings.inUse() && !closed) {
       var unused = refresh();
@@ -100,7 +102,7 @@ public final class MemberSurvey {
     closed = true;
   }
 
-  /** Returns this member's answer to the inquiry of another. */
+  /** Returns this member's response to another member's survey. */
   public JsonObject answer() {
     return JsonObject.of(
         "settings",
@@ -109,13 +111,14 @@ public final class MemberSurvey {
         new JsonArray(List.copyOf(cluster.duties.offered())));
   }
 
-  /** Asks the members that have newly connected; completes when they have answered or failed to. */
+  /** Queries the newly connected members. Completes when they have all responded or failed. */
   public Future<?> refresh() {
     if (!settings.inUse()) {
       return Future.succeededFuture();
     }
     long nowNs = loop.nowNs();
-    // A connection that is younger than our knowledge of it is another one; none has the age -1.
+    // Forget members that have reconnected (the connection is younger than our entry) or
+    // disconnected (its age is -1).
     boolean disconnected =
         others
             .entrySet()

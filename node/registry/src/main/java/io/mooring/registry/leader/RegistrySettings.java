@@ -19,16 +19,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The settings of the registry in which the members of a cluster must agree, in the form in which
- * they compare them. Members of different releases exchange it, so the text of a value must not
- * change, and a setting that only one of two members reports is not compared.
+ * The registry settings that all members of a cluster must agree on, in the form in which they are
+ * compared. Members of different releases exchange them, so the text of a value must never change,
+ * and a setting that only one of two members reports is not compared.
  *
- * @param digests of the values, by the names of their flags. Some values have passwords
- * @param inUse whether any of them asks for more than a member does by default
+ * @param digests the digest of each value, by flag name. Digests are used because some values
+ *     contain passwords.
+ * @param inUse whether any setting enables more than a member does by default
  */
 public record RegistrySettings(Map<String, String> digests, boolean inUse) {
 
-  /** The flag of a dialect's listener is reported only while that is on. */
+  /**
+   * The prefix of the compatibility APIs' listener flags. These are reported only while the
+   * listener is enabled, so a missing one counts as a difference.
+   */
   private static final String LISTENER = "listen-";
 
   public static RegistrySettings of(NodeConfig config) {
@@ -66,12 +70,12 @@ public record RegistrySettings(Map<String, String> digests, boolean inUse) {
   }
 
   private static void addDialect(Map<String, String> values, DialectSettings dialect) {
-    values.put(LISTENER + dialect.name(), "on"); // each member has an address of its own
+    values.put(LISTENER + dialect.name(), "on"); // the address differs on each member
     values.put(dialect.name() + "-namespace", dialect.namespace());
     dialect.options().forEach((option, value) -> values.put(dialect.name() + "-" + option, value));
   }
 
-  /** Not every member need serve DNS, but those that do must give the same answers. */
+  /** Not every member needs to serve DNS, but those that do must return the same responses. */
   private static void addDns(Map<String, String> values, DnsSettings dns) {
     values.put("dns-domain", String.join(".", dns.domain()));
     values.put("dns-datacenter", dns.datacenter());
@@ -87,7 +91,7 @@ public record RegistrySettings(Map<String, String> digests, boolean inUse) {
     return new JsonObject(new HashMap<>(digests));
   }
 
-  /** Returns the names of the flags in which another member differs, sorted. */
+  /** Returns the sorted names of the flags whose values differ on another member. */
   Set<String> differencesFrom(Map<String, String> others) {
     Set<String> flags = new TreeSet<>(digests.keySet());
     flags.addAll(others.keySet());

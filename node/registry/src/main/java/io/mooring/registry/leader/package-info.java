@@ -1,5 +1,7 @@
 /**
- * Work that one member does for the whole cluster: which member that is, and when it runs.
+ * Runs work that one member, normally the leader, does for the whole cluster. Start with {@link
+ * io.mooring.registry.leader.LeaderTask}, which runs such work, and {@link
+ * io.mooring.registry.leader.Duties}, which picks the member.
  *
  * <p>Internal: not a supported API.
  */

@@ -18,11 +18,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link Fields} of a request to a {@link JsonApi}: the parameters of its query, or its body.
- * Its methods throw {@link #invalid} errors.
+ * The {@link Fields} of a {@link JsonApi} request, from its query parameters or its body. The
+ * accessors throw {@link #invalid} errors.
  *
- * <p>The arguments of a published API are <em>strict</em>: an unknown or repeated one is an error,
- * and an empty one counts as absent. A misspelled filter must not pass for one that matches
+ * <p>A published API parses its arguments <em>strictly</em>: an unknown or repeated argument is an
+ * error, and an empty one is treated as absent. Otherwise, a misspelled filter would silently match
  * everything.
  */
 public final class Arguments extends Fields {
@@ -35,7 +35,7 @@ public final class Arguments extends Fields {
   private static final Syntax LENIENT =
       new Syntax(Names.EXACT, Types.CONVERTED, fault -> invalid(fault.text()));
 
-  /** The values of each parameter of a query, which may repeat one; empty for a body. */
+  /** All values of each query parameter, since parameters can repeat; empty for a body. */
   private final Map<String, List<String>> query;
 
   private Arguments(JsonObject values, Map<String, List<String>> query, Syntax syntax) {
@@ -43,7 +43,7 @@ public final class Arguments extends Fields {
     this.query = query;
   }
 
-  /** Reads the parameters of a query strictly. */
+  /** Parses query parameters strictly. */
   public static Arguments ofQuery(Map<String, List<String>> query, List<String> known) {
     Arguments arguments = new Arguments(new JsonObject(), query, STRICT);
     for (String name : query.keySet()) {
@@ -54,9 +54,9 @@ public final class Arguments extends Fields {
   }
 
   /**
-   * Reads a body, or an object within one, strictly.
+   * Parses a request body, or an object nested in one, strictly.
    *
-   * @param typed those of the known fields that need not be strings
+   * @param typed the known fields that may have a type other than string
    */
   public static Arguments ofJson(JsonObject json, List<String> known, Set<String> typed) {
     JsonObject values = new JsonObject();
@@ -83,7 +83,9 @@ public final class Arguments extends Fields {
     return new Arguments(values, Map.of(), STRICT);
   }
 
-  /** Reads whatever a request has. A field of the body goes before a parameter of the query. */
+  /**
+   * Accepts any arguments. A body field takes precedence over a query parameter with the same name.
+   */
   public static Arguments lenient(JsonObject body, Map<String, List<String>> query) {
     query.forEach(
         (name, values) -> {
@@ -96,7 +98,8 @@ public final class Arguments extends Fields {
 
   private static void checkKnown(String name, List<String> known) {
     if (!known.contains(name)) {
-      // Anything but a plain word may be a stray value, such as USER:PASSWORD.
+      // Echo only plain words, because anything else may be a misplaced value, such as
+      // USER:PASSWORD.
       String shown = name.matches("[A-Za-z_]{1,32}") ? " \"" + name + "\"" : "";
       String expected = known.isEmpty() ? "" : "; expected one of " + String.join(", ", known);
       throw invalid("unknown parameter" + shown + expected);
@@ -107,7 +110,7 @@ public final class Arguments extends Fields {
     return map.stream().allMatch(entry -> entry.getValue() instanceof String);
   }
 
-  /** Returns whether all texts in a value of JSON can be stored as UTF-8. */
+  /** Returns whether all strings in a JSON value can be encoded as UTF-8. */
   public static boolean isUnicode(@Nullable Object json) {
     if (json instanceof JsonObject object) {
       return object.stream().allMatch(it -> isUnicode(it.getKey()) && isUnicode(it.getValue()));
@@ -118,7 +121,7 @@ public final class Arguments extends Fields {
     return !(json instanceof String text) || UTF_8.newEncoder().canEncode(text);
   }
 
-  /** Returns the error for a bad argument. */
+  /** Returns the exception for an invalid argument. */
   public static EtcdException invalid(String text) {
     return HttpErrors.of(Code.INVALID_ARGUMENT, text).exception();
   }
@@ -131,13 +134,13 @@ public final class Arguments extends Fields {
     return super.value(name);
   }
 
-  /** Returns the values of a parameter that a query may repeat. */
+  /** Returns all non-empty values of a repeatable query parameter. */
   public List<String> all(String name) {
     List<String> given = query.get(name);
     return given == null ? List.of() : given.stream().filter(text -> !text.isEmpty()).toList();
   }
 
-  /** Returns the argument {@code namespace}, or the default one. */
+  /** Returns the {@code namespace} argument, or the default namespace if it is absent. */
   public Namespace namespace() {
     String name = text("namespace");
     try {
@@ -147,7 +150,7 @@ public final class Arguments extends Fields {
     }
   }
 
-  /** Returns the arguments {@code namespace} and {@code service}. */
+  /** Returns the service identified by the {@code namespace} and {@code service} arguments. */
   public ServiceName service() {
     String name = required("service");
     if (name.chars().anyMatch(Character::isISOControl)) {
@@ -169,11 +172,11 @@ public final class Arguments extends Fields {
     return TimeUnit.NANOSECONDS.toMillis(ns - 1) + 1;
   }
 
-  /** Returns the id of a lease or of a cluster. */
+  /** Returns a hexadecimal lease ID or cluster ID. */
   public long hexadecimal(String name, long absent) {
     String text = optional(name);
     if (text != null && !text.matches("\\p{XDigit}{1,16}")) {
-      // The gateway writes the same ids in decimal.
+      // The JSON gateway formats the same IDs in decimal.
       String hint =
           text.matches("[0-9]{17,19}")
               ? "; this looks like a decimal ID, which in hexadecimal is "
@@ -184,7 +187,7 @@ public final class Arguments extends Fields {
     return text == null ? absent : Long.parseUnsignedLong(text, 16);
   }
 
-  /** Returns an argument in base64; empty if it is absent. */
+  /** Decodes a base64 argument. The result is empty if the argument is absent. */
   public ByteString bytes(String name) {
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(text(name)));

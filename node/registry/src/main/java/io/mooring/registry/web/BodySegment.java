@@ -12,38 +12,39 @@ import java.util.zip.CRC32;
 import java.util.zip.Deflater;
 
 /**
- * A part of a reply's body, plain or compressed. Immutable.
+ * A segment of a response body, either plain or compressed. Immutable.
  *
- * <p>Every client of Eureka fetches the whole registry, and a change concerns one application. So
- * each application is compressed by itself, into deflate blocks that refer to nothing outside them.
- * A gzip stream (RFC 1952) is joined from such segments without compressing anything again:
+ * <p>Every Eureka client fetches the whole registry, but a change affects only one application.
+ * Each application is therefore compressed separately, into deflate blocks that refer to nothing
+ * outside themselves. The segments can then be joined into a gzip stream (RFC 1952) without
+ * recompressing anything:
  *
  * <pre>
- *   header │ segment │ segment │ … │ empty last block │ CRC-32 of the text │ length of the text
+ *  header │ segment │ segment │ … │ empty last block │ CRC-32 of the text │ length of the text
  * </pre>
  *
- * @param bytes the text in UTF-8, or its deflate blocks; frozen
- * @param plainLength bytes of the text
- * @param crc CRC-32 of the text; only for a compressed segment
- * @param crcShift for the {@link CrcCombiner}; only for a compressed segment
+ * @param bytes the UTF-8 text, or its deflate blocks; must not be modified
+ * @param plainLength the uncompressed length in bytes
+ * @param crc the CRC-32 of the text; set only for a compressed segment
+ * @param crcShift input for the {@link CrcCombiner}; set only for a compressed segment
  */
-@SuppressWarnings("ArrayRecordComponent") // frozen, and never compared
+@SuppressWarnings("ArrayRecordComponent") // never modified or compared
 public record BodySegment(byte[] bytes, int plainLength, int crc, int crcShift) {
 
   private static final byte[] GZIP_HEADER = {0x1f, (byte) 0x8b, 8, 0, 0, 0, 0, 0, 0, -1};
   private static final byte[] LAST_BLOCK = {1, 0, 0, -1, -1};
   private static final int STORED_HEADER_BYTES = 5;
 
-  /** A shorter text goes into a stored block, which needs no compressor. */
+  /** Shorter text goes into a stored block, which avoids creating a compressor. */
   private static final int MIN_DEFLATED_BYTES = 256;
 
-  /** Returns a segment of a body that is not compressed. */
+  /** Returns a segment for an uncompressed body. */
   public static BodySegment plain(String text) {
     byte[] plain = text.getBytes(UTF_8);
     return new BodySegment(plain, plain.length, 0, 0);
   }
 
-  /** Returns a segment of a gzip stream. */
+  /** Returns a segment for a gzip stream. */
   public static BodySegment compressed(String text) {
     byte[] plain = text.getBytes(UTF_8);
     CRC32 crc = new CRC32();
@@ -53,12 +54,12 @@ public record BodySegment(byte[] bytes, int plainLength, int crc, int crcShift) 
     return new BodySegment(blocks, plain.length, (int) crc.getValue(), crcShift);
   }
 
-  /** Returns the parts of a body that consists of {@link #plain} segments. */
+  /** Joins {@link #plain} segments into the parts of a body. */
   public static List<byte[]> joinPlain(List<BodySegment> segments) {
     return segments.stream().map(BodySegment::bytes).toList();
   }
 
-  /** Returns the parts of the gzip stream that consists of {@link #compressed} segments. */
+  /** Joins {@link #compressed} segments into the parts of a gzip stream. */
   public static List<byte[]> joinCompressed(List<BodySegment> segments) {
     List<byte[]> body = new ArrayList<>(segments.size() + 2);
     body.add(GZIP_HEADER);
@@ -89,7 +90,9 @@ public record BodySegment(byte[] bytes, int plainLength, int crc, int crcShift) 
     return ByteBuffer.wrap(target).order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  /** A sync flush ends the blocks at a byte boundary, and marks none of them as the last. */
+  /**
+   * Uses a sync flush, which ends the output on a byte boundary without marking any block as final.
+   */
   private static byte[] deflated(byte[] plain) {
     Deflater deflater = new Deflater(Deflater.DEFAULT_COMPRESSION, /* nowrap= */ true);
     try {

@@ -6,11 +6,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Collects an encoding whose size the stored data decides, such as the list of a large service, and
- * counts it against the {@link HttpMemory} until it is closed. Every reader thread may be at such
- * work at once, and a growing array or a joined string takes several times the result.
+ * Accumulates encoded output whose size depends on stored data, such as the instance list of a
+ * large service, and charges it to the {@link HttpMemory} until it is closed. This matters because
+ * all reader threads may be encoding concurrently, and a growing array or a joined string would use
+ * several times the size of the result.
  *
- * <p>Its methods throw "too many requests" when the budget is used up. One thread at a time.
+ * <p>Methods throw "too many requests" when the budget is exhausted. Not thread-safe.
  */
 public final class EncodingBuffer implements AutoCloseable {
 
@@ -55,14 +56,14 @@ public final class EncodingBuffer implements AutoCloseable {
     usedOfPart = 0;
   }
 
-  /** Returns the content as the body of a reply, without copying more than its last part. */
+  /** Returns the content as a response body, copying only the last part. */
   public List<byte[]> toParts() {
     List<byte[]> parts = new ArrayList<>(fullParts);
     parts.add(Arrays.copyOf(part, usedOfPart));
     return parts;
   }
 
-  /** Returns the content in one array, which takes twice the memory for a moment. */
+  /** Returns the content as one array, which temporarily doubles the memory usage. */
   public byte[] toBytes() {
     reserve(sizeBytes);
     byte[] all = new byte[Math.toIntExact(sizeBytes)];
@@ -80,7 +81,7 @@ public final class EncodingBuffer implements AutoCloseable {
     }
   }
 
-  /** Returns its share of the budget. The reply or the cache counts the result from now on. */
+  /** Releases the reservation. From now on, the response or the cache accounts for the result. */
   @Override
   public void close() {
     reservation.close();

@@ -25,14 +25,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request as its route gets it: the login is checked, and the body has arrived. Confined to the
- * loop of its connection, except where a method says otherwise.
+ * A request as its route handler sees it, after the credentials have been checked and the body has
+ * been read. Confined to the connection's event loop, unless a method says otherwise.
  */
 public final class Exchange {
 
   private static final int MAX_PARAMETERS = 1_024;
 
-  /** A parameter's name and value, their list, and their entry in the map. */
+  /** The heap overhead of a parameter: its name, value, value list and map entry. */
   private static final int PARAMETER_BYTES = 224;
 
   private final HttpPipeline.Call call;
@@ -50,17 +50,17 @@ public final class Exchange {
     this.body = body;
   }
 
-  /** Returns the exception for a request that breaks a rule. */
+  /** Returns the exception for an invalid request. */
   public static EtcdException invalid(String rule) {
     return error(Code.INVALID_ARGUMENT, rule);
   }
 
-  /** Returns an exception whose error {@link WebApi#refusal} gets. */
+  /** Returns an exception that the pipeline turns into a response with {@link WebApi#refusal}. */
   public static EtcdException error(Code code, String text) {
     return new TransportError(code, text).exception();
   }
 
-  /** Decodes a part of a path, in which a plus sign is no space. */
+  /** Percent-decodes part of a path. Unlike in a query, a plus sign does not represent a space. */
   public static String decode(String part) {
     return part.indexOf('%') < 0
         ? part
@@ -74,34 +74,34 @@ public final class Exchange {
     return context;
   }
 
-  /** Returns the caller, for reads and writes of the registry and the store. */
+  /** Returns the requester for registry and store operations on the caller's behalf. */
   public Requester requester() {
     return requester;
   }
 
-  /** Returns the IP address of the caller. */
+  /** Returns the caller's IP address. */
   public String caller() {
     return request.remoteAddress().hostAddress();
   }
 
-  // The head.
+  // The request line and headers.
 
   public String method() {
     return request.method().name();
   }
 
-  /** Returns the path as it was sent. */
+  /** Returns the undecoded path. */
   public String rawPath() {
     return Objects.requireNonNullElse(request.path(), "");
   }
 
-  /** Returns the decoded value of a parameter in the pattern of the route. */
+  /** Returns the decoded value of a path parameter in the route's pattern. */
   public String path(String name) {
     return decode(
         Check.present(call.route, "a request without a route").parameterIn(call.path, name));
   }
 
-  /** Returns the parameters of the query. Names match exactly, and a semicolon separates none. */
+  /** Returns the query parameters. Names are case-sensitive, and semicolons are not separators. */
   public Map<String, List<String>> parameters() {
     String query = request.query();
     if (query == null) {
@@ -118,28 +118,31 @@ public final class Exchange {
     return parameters;
   }
 
-  /** Returns the first value of a parameter of the query; empty if there is none. */
+  /** Returns the first value of a query parameter, or an empty string if it is absent. */
   public String parameter(String name) {
     List<String> values = parameters().get(name);
     return values == null ? "" : values.get(0);
   }
 
-  /** Returns the value of a header; empty if there is none. */
+  /** Returns the value of a header, or an empty string if it is absent. */
   public String header(String name) {
     return Objects.requireNonNullElse(request.getHeader(name), "");
   }
 
   // The body.
 
-  /** Returns the body; empty unless the route {@linkplain RouteTable.Route#body takes one}. */
+  /**
+   * Returns the body, which is empty unless the route {@linkplain RouteTable.Route#body accepts
+   * one}.
+   */
   public Buffer body() {
     return body == null ? Buffer.buffer(0) : body;
   }
 
   /**
-   * Parses the body as a JSON object, like {@link #jsonValue}.
+   * Like {@link #jsonValue}, but requires a JSON object.
    *
-   * @throws EtcdException if it is none
+   * @throws EtcdException if the body is not a JSON object
    */
   public JsonObject json() {
     if (body().length() > 0 && jsonValue() instanceof JsonObject object) {
@@ -149,10 +152,10 @@ public final class Exchange {
   }
 
   /**
-   * Parses the body as any value of JSON, and {@linkplain #reserve reserves} what that holds. Each
-   * call parses again. Any thread.
+   * Parses the body as any JSON value, and {@linkplain #reserve reserves} memory for the result.
+   * The result is not cached. May be called from any thread.
    *
-   * @throws EtcdException if it is malformed, nested too deeply, or too large when parsed
+   * @throws EtcdException if the body is malformed, nested too deeply, or too large when parsed
    */
   public @Nullable Object jsonValue() {
     Buffer text = body();
@@ -168,14 +171,15 @@ public final class Exchange {
     }
   }
 
-  // Memory and time.
+  // Memory and deadlines.
 
   /**
-   * Counts heap against the member's {@link HttpMemory} until the reply is written. A route calls
-   * it before it builds something whose size the caller decides. Any thread.
+   * Charges heap to the member's {@link HttpMemory} until the response has been written. A route
+   * calls this before it builds anything whose size the client controls. May be called from any
+   * thread.
    *
-   * @throws EtcdException "too many requests" if it does not fit now, and {@code OUT_OF_RANGE} if
-   *     it never would
+   * @throws EtcdException "too many requests" if the memory is not available now, or {@code
+   *     OUT_OF_RANGE} if it never could be
    */
   public void reserve(long bytes) {
     if (!call.reservation.couldHold(bytes)) {
@@ -187,8 +191,8 @@ public final class Exchange {
   }
 
   /**
-   * Counts a part of a reply that this request keeps while it builds the rest. Parts that requests
-   * share count once. Any thread.
+   * Charges a partial response that this request keeps while it builds the rest. Parts that several
+   * requests share are charged once. May be called from any thread.
    *
    * @throws EtcdException "too many requests" if it does not fit
    */
@@ -199,41 +203,47 @@ public final class Exchange {
   }
 
   /**
-   * Lets the request wait beyond its deadline. Meanwhile all that it holds counts against the
-   * shares of its client and of its namespace.
+   * Parks the request, so that it can wait past its deadline. While it waits, all of its memory is
+   * charged to the shares of its client and its namespace.
    *
-   * @param kept a reply that stays in memory while it waits
-   * @param onDisconnect runs if the caller disconnects before the reply
-   * @throws EtcdException "too many requests" if the share is used up
+   * @param kept a response that stays in memory during the wait
+   * @param onDisconnect runs if the client disconnects before the response is sent
+   * @throws EtcdException "too many requests" if the share is exhausted
    */
   public void hold(Namespace namespace, HttpReply kept, Runnable onDisconnect) {
     call.hold(namespace.name(), kept, onDisconnect);
   }
 
-  /** Names the services that the request watches if it {@link #hold holds} or {@link #streams}. */
+  /**
+   * Declares which services the request watches once it calls {@link #hold} or {@link #streams}.
+   */
   public void watches(HttpTraffic.Interest services) {
     call.interest = services;
   }
 
-  /** Counts the request as a watcher until the response, which the route has begun, ends. */
+  /**
+   * Counts the request as a watcher until its response ends. The route must already have started
+   * that response.
+   */
   public HttpReply streams() {
     call.streams();
     return HttpReply.WRITTEN_BY_ROUTE;
   }
 
   /**
-   * Lets the route work beyond the deadline. Unlike with {@link #hold}, the request keeps its
-   * memory if the caller disconnects, so work that other requests share goes on.
+   * Cancels the deadline. Unlike with {@link #hold}, the request keeps its memory if the client
+   * disconnects, so work that is shared with other requests continues.
    *
-   * @throws EtcdException if the deadline has passed
+   * @throws EtcdException if the deadline has already passed
    */
   public void endDeadline() {
     call.endDeadline();
   }
 
   /**
-   * Returns the means to write the response directly. A route that does so bounds its own memory,
-   * and completes with {@link HttpReply#WRITTEN_BY_ROUTE}, which ends the deadline.
+   * Returns the routing context, for writing the response directly. A route that does so must bound
+   * its own memory usage and complete with {@link HttpReply#WRITTEN_BY_ROUTE}, which cancels the
+   * deadline.
    */
   public RoutingContext routing() {
     return call.routing;

@@ -6,22 +6,23 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.net.gateway.JsonErrors;
 
-/** The errors of requests over HTTP, and their status codes. */
+/** Creates errors for HTTP requests, and maps errors to status codes. */
 public final class HttpErrors {
 
   private HttpErrors() {}
 
-  /** Returns an error that etcd does not have, with the prefix of Mooring's own errors. */
+  /** Returns a Mooring-specific error, whose text has the {@code mooring:} prefix. */
   public static WireError of(Code code, String text) {
     return new TransportError(code, "mooring: " + text);
   }
 
-  /** Returns the status code of an error, for an API that has no rule of its own about it. */
+  /** Returns the default status code for an error, for APIs that have no mapping of their own. */
   public static int status(WireError error) {
     if (error == EtcdError.TOO_MANY_REQUESTS) {
-      return 429; // in etcd its code is UNKNOWN, which would look like a defect
+      return 429; // etcd's code is UNKNOWN, which would look like a server bug
     }
-    // etcd calls these invalid arguments, but a client must know to log in.
+    // etcd reports these as invalid arguments, but the client needs to know that it must
+    // authenticate.
     boolean needsLogin =
         error == EtcdError.USER_EMPTY
             || error == EtcdError.AUTH_FAILED

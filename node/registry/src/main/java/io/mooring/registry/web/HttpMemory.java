@@ -15,26 +15,31 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enters what the requests of all {@link WebApi APIs} hold into the member's ledger: a body as it
- * is parsed, a reply until it is written, and what a query keeps while it waits for a change. Small
- * requests, large ones, waiting ones and the {@link #cache} have an account each, so that none of
- * them can starve the others.
+ * Accounts for the memory that requests to all {@link WebApi APIs} use, in the member's ledger: a
+ * request body as it is parsed, a response until it has been written, and the state of a blocking
+ * query while it waits. Small requests, large requests, waiting queries and the {@link #cache} have
+ * separate accounts, so that none can starve the others.
  *
- * <p>A request that does not fit is refused. The parts of a reply count once, however many requests
- * hold them, so that a thousand clients can fetch one list. Any thread.
+ * <p>A request that does not fit is rejected. Response parts are charged once, regardless of how
+ * many requests share them, so that a thousand clients can fetch the same list. Thread-safe.
  */
 public final class HttpMemory {
 
-  /** A request holds this much without being counted, which keeps heartbeats off the accounts. */
+  /**
+   * Each request may use this much without being charged, so that heartbeats never touch the
+   * accounts.
+   */
   static final int FREE_BYTES = 4 << 10;
 
-  /** A request that holds no more than this is small. */
+  /** The maximum memory usage of a small request. */
   private static final int SMALL_BYTES = 256 << 10;
 
-  /** The header of a part's array, its place in a list, and its entry in {@link SharedParts}. */
+  /**
+   * The overhead of a part: its array header, its list slot and its entry in {@link SharedParts}.
+   */
   private static final int PART_OVERHEAD_BYTES = 64;
 
-  /** The objects of a query that waits: its request, its timer and its subscription. */
+  /** The overhead of a waiting query: its request, timer and subscription. */
   private static final int WAITING_QUERY_BYTES = 1 << 10;
 
   private final MemoryAccount small;
@@ -58,27 +63,27 @@ public final class HttpMemory {
     this.cache = new BoundedCache(ledger.account(MemoryUse.HTTP_CACHE));
   }
 
-  /** Returns the one cache of all APIs. */
+  /** Returns the cache that all APIs share. */
   public BoundedCache cache() {
     return cache;
   }
 
-  /** Enters the present size of the index of nodes. One thread at a time. */
+  /** Records the current size of the node index. Must not be called concurrently. */
   public void resizeNodeIndex(long bytes) {
     nodeIndex.resize(bytes);
   }
 
-  /** Returns the bytes that requests hold, without the cache. */
+  /** Returns the memory that requests are using, excluding the cache. */
   public long requestBytes() {
     return small.usedBytes() + large.usedBytes() + waiting.usedBytes();
   }
 
-  /** Returns how often a request did not fit. */
+  /** Returns how many times a request did not fit. */
   public long refusals() {
     return refusals.get();
   }
 
-  /** Opens the reservation of a request. */
+  /** Opens an empty reservation for a request. */
   Reservation open() {
     return new Reservation();
   }
@@ -88,12 +93,12 @@ public final class HttpMemory {
     return false;
   }
 
-  /** The parts of replies that count in one account, each with the number of its holders. */
+  /** The reference-counted response parts that are charged to one account. */
   private static final class SharedParts {
 
     private final MemoryAccount account;
 
-    @SuppressWarnings("ArrayAsKeyOfSetOrMap") // the same array is meant, and not an equal one
+    @SuppressWarnings("ArrayAsKeyOfSetOrMap") // identity comparison is intended
     private final Map<byte[], Integer> holders = new ConcurrentHashMap<>();
 
     SharedParts(MemoryAccount account) {
@@ -104,7 +109,7 @@ public final class HttpMemory {
       return (long) part.length + PART_OVERHEAD_BYTES;
     }
 
-    /** Returns the size of the parts that no request holds yet. */
+    /** Returns the total size of the parts that no request references yet. */
     long missingBytes(List<byte[]> body) {
       return body.stream()
           .filter(part -> !holders.containsKey(part))
@@ -114,11 +119,13 @@ public final class HttpMemory {
     }
 
     /**
-     * Holds parts. Those that no request held count for the client, and stay in the account outside
-     * any share if other requests hold them for longer.
+     * Adds a reference to each part. Parts that had no references are charged to the client. If
+     * other requests keep them for longer, they remain in the account without counting toward any
+     * client's share.
      *
-     * @param acquiredBytes what the client has acquired for them, which others may have outdated
-     * @return releases the parts and those bytes
+     * @param acquiredBytes the memory that the client has already acquired for the parts;
+     *     concurrent requests may have made that estimate stale
+     * @return an action that releases the parts and that memory
      */
     Runnable hold(Holder client, List<byte[]> body, long acquiredBytes) {
       long bytes = 0;
@@ -133,7 +140,10 @@ public final class HttpMemory {
       };
     }
 
-    /** Holds the parts of a reply, and returns what releases them; null if they do not fit. */
+    /**
+     * Adds a reference to each part of a response. Returns an action that releases them, or null if
+     * they don't fit.
+     */
     @Nullable Runnable tryHold(Holder client, List<byte[]> body) {
       long bytes = missingBytes(body);
       return bytes == 0 || client.tryAcquireReply(account, bytes, 1)
@@ -153,8 +163,9 @@ public final class HttpMemory {
   }
 
   /**
-   * What one request holds. Any thread: a reader thread may still add to it while its loop closes
-   * it. So each method that adds checks for that afterwards, and then releases what it has added.
+   * The memory charged to one request. Thread-safe: a reader thread may still add to it while the
+   * event loop closes it. Each method that adds memory therefore checks afterward whether the
+   * reservation is closed, and if so releases it.
    */
   final class Reservation {
 
@@ -165,12 +176,12 @@ public final class HttpMemory {
     private volatile boolean isLarge;
     private volatile boolean closed;
 
-    /** Returns the account that has most of it. */
+    /** Returns the account that most of this reservation is charged to. */
     MemoryAccount account() {
       return isLarge ? large : small;
     }
 
-    /** Returns whether a request could hold so much more, if it were the only one. */
+    /** Returns whether this much additional memory would fit if there were no other requests. */
     boolean couldHold(long bytes) {
       long totalBytes = ownBytes() + bytes;
       return totalBytes <= SMALL_BYTES || totalBytes <= large.maxCapacityBytes();
@@ -180,7 +191,7 @@ public final class HttpMemory {
       return smallBytes.get() + largeBytes.get();
     }
 
-    /** Counts bytes until it is closed; false if they do not fit. */
+    /** Charges bytes until the reservation is closed. Returns false if they don't fit. */
     boolean tryReserve(long bytes) {
       if (freeBytes.get() + bytes <= FREE_BYTES) {
         freeBytes.addAndGet(bytes);
@@ -197,7 +208,7 @@ public final class HttpMemory {
       return isStillOpen();
     }
 
-    /** Like {@link #tryReserve}, for what only makes a request faster. */
+    /** Like {@link #tryReserve}, for optional memory that only speeds up the request. */
     boolean tryReserveSpare(long bytes) {
       if (!large.canSpare(bytes) || !large.tryAcquire(bytes)) {
         return false;
@@ -206,7 +217,10 @@ public final class HttpMemory {
       return isStillOpen();
     }
 
-    /** Counts the parts of a reply until it is closed; false if they do not fit. */
+    /**
+     * Charges the parts of a response until the reservation is closed. Returns false if they don't
+     * fit.
+     */
     boolean tryRetain(Holder client, List<byte[]> body) {
       long bodyBytes = body.stream().mapToLong(SharedParts::sizeOf).sum();
       Runnable release =
@@ -223,8 +237,9 @@ public final class HttpMemory {
     }
 
     /**
-     * Moves what the request has reserved to the share of its client, and adds the parts of a
-     * reply, until it is closed. Returns false if they do not fit.
+     * Moves the request's reserved memory to its client's share of the account for waiting queries,
+     * and adds the parts of a response, until the reservation is closed. Returns false if they
+     * don't fit.
      */
     boolean tryWait(Holder client, List<byte[]> body) {
       if (!client.tryAcquire(Resource.WAITING_QUERIES)) {
@@ -254,7 +269,7 @@ public final class HttpMemory {
       return true;
     }
 
-    /** Returns all that it holds. It may be called again. */
+    /** Releases all memory. Idempotent. */
     void close() {
       closed = true;
       releaseAll();

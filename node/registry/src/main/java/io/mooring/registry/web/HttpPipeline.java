@@ -29,31 +29,35 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the requests of a {@link WebApi} on one client loop, and is confined to it.
+ * Serves the requests of a {@link WebApi} on one client event loop, and is confined to it.
  *
  * <pre>
- *   find the route ──► check the login ──► check what the route needs ──► read the body
- *                                                                              │
- *   write the reply, as fast as the caller reads it ◄── run the route's handler ◄┘
+ *  find the route ──► authenticate ──► check the route's required access ──► read the body
+ *                                                                                  │
+ *  write the response, as fast as the client reads it ◄── run the route's handler ◄┘
  * </pre>
  *
- * <p>A failure in any step, and the deadline, skip to the last one with the API's {@link
- * WebApi#refusal}. So a request gets exactly one reply. Its body stays in the socket until its
- * sender is known, and all that it holds counts against the {@link HttpMemory} until the reply is
- * written. A heartbeat has no body, and passes all steps in one turn of the loop.
+ * <p>If any step fails or the deadline passes, the pipeline skips to the last step with the API's
+ * {@link WebApi#refusal error response}, so every request gets exactly one response. The body stays
+ * in the socket until the sender is authenticated, and all of the request's memory is charged to
+ * the {@link HttpMemory} until the response has been written. A heartbeat has no body, and passes
+ * through all steps in one event loop task.
  */
 public final class HttpPipeline implements Handler<RoutingContext> {
 
-  /** The caller must not take the request for refused, as it would with "too many requests". */
+  /**
+   * Distinct from "too many requests", which would tell the client that the request was not
+   * executed.
+   */
   private static final WireError REPLY_DOES_NOT_FIT =
       HttpErrors.of(
           Code.RESOURCE_EXHAUSTED,
           "the request was executed, but the member does not have enough memory for the response");
 
   /**
-   * What the pipelines of one loop share.
+   * The dependencies that all pipelines on one event loop share.
    *
-   * @param auditor null without an audit log
+   * @param auditor null if there is no audit log
    */
   public record Parts(
       Loop loop,
@@ -64,16 +68,16 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       SlowReaders slowReaders,
       @Nullable Auditor auditor) {
 
-    /** Returns these parts for the console, whose own requests are no traffic of clients. */
+    /** Returns a copy for the console, whose requests don't count as client traffic. */
     public Parts uncounted() {
       return new Parts(loop, access, passwords, budget, new HttpTraffic(), slowReaders, auditor);
     }
   }
 
-  /** Learns of each reply, for the log. */
+  /** Is notified of each response, for logging. */
   @FunctionalInterface
   public interface Observer {
-    /** The error is null unless the reply is a refusal. */
+    /** {@code error} is null unless this is an error response. */
     void replied(HttpServerRequest request, int status, @Nullable WireError error);
   }
 
@@ -83,7 +87,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
   private final RouteTable routes;
   private final Observer observer;
 
-  /** Creates the pipeline of an API, which has this name in the metrics. */
+  /** Creates the pipeline for an API. {@code name} identifies the API in metrics. */
   public HttpPipeline(String name, Parts parts, WebApi api, Observer observer) {
     this.name = name;
     this.parts = parts;
@@ -97,7 +101,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     new Call(routing).start();
   }
 
-  /** One request on its way through the steps. */
+  /** The state of one request in the pipeline. */
   final class Call implements Origin {
     final RoutingContext routing;
     final String path;
@@ -110,19 +114,19 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     private final long deadlineNs = beganNs + api.timeoutNs();
     private final Loop.Timer deadline;
 
-    /** Null until the login is checked. */
+    /** Null until the credentials have been checked. */
     private @Nullable CallContext context;
 
-    /** Null unless the route takes a body, and one may follow. */
+    /** Null unless the route accepts a body and the request may have one. */
     private @Nullable RequestBody body;
 
-    /** Null unless the route holds the request. */
+    /** Null unless the route has parked the request with {@link #hold}. */
     private @Nullable Runnable onDisconnect;
 
-    /** Null unless a reply is being written in several steps. */
+    /** Null unless the response is being written incrementally. */
     private @Nullable ReplyWriter writer;
 
-    /** When the route began to hold the request. */
+    /** When the route parked the request. */
     private long heldNs;
 
     HttpTraffic.Interest interest = HttpTraffic.Interest.NONE;
@@ -172,7 +176,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         return Future.succeededFuture(
             api.unknownRoute(new Exchange(this, caller, null), routes.methodsOf(path)));
       }
-      // A password is checked by now, and a token is not.
+      // A password has been verified by now, but a token has not.
       Future<?> allowed =
           found.need == Access.Need.NOTHING && credentials.token() == null
               ? Future.succeededFuture()
@@ -184,7 +188,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
 
     private Future<@Nullable Buffer> readBody() {
       if (replied) {
-        // The deadline has passed while the password was checked.
+        // The deadline passed while the password was being verified.
         return Future.failedFuture(EtcdError.DEADLINE_EXCEEDED.exception());
       }
       return body == null ? Future.succeededFuture() : body.read();
@@ -225,7 +229,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       onDisconnect = whenDisconnected;
       heldNs = parts.loop.nowNs();
       if (replied) {
-        whenDisconnected.run(); // the deadline has passed, so the wait is of no use
+        whenDisconnected.run(); // the deadline has passed, so don't wait
       } else if (request.response().closed()) {
         disconnected();
       } else {
@@ -265,7 +269,10 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       refuse(EtcdError.DEADLINE_EXCEEDED);
     }
 
-    /** A route that is still at work keeps its memory, so that is counted until it has ended. */
+    /**
+     * Handles a client disconnect. A handler that is still running keeps using its memory, which
+     * stays charged until the handler finishes.
+     */
     private void disconnected() {
       if (writer != null) {
         writer.finish();
@@ -290,7 +297,8 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       holder.recordIfRefused(cause);
       WireError error =
           StatusMapper.errorOf(cause, route == null ? "an unknown route" : route.pattern());
-      // The store's budget of replies is used up. To a caller that is an overload like our own.
+      // The store's response budget is exhausted. To the client, that is the same overload as
+      // running out of HTTP memory.
       refuse(error.equals(ReplyBuffer.REFUSAL) ? EtcdError.TOO_MANY_REQUESTS : error);
     }
 
@@ -300,7 +308,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       }
     }
 
-    @SuppressWarnings("ReferenceEquality") // the constant is a marker
+    @SuppressWarnings("ReferenceEquality") // the constant is a sentinel
     private void reply(HttpReply reply, @Nullable WireError error) {
       if (replied) {
         return;
@@ -322,7 +330,9 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       }
     }
 
-    /** Returns false, and writes nothing, if the budget does not have the memory for the reply. */
+    /**
+     * Returns false, without writing anything, if the response does not fit in the memory budget.
+     */
     private boolean send(HttpReply reply, @Nullable WireError error) {
       if (request.response().closed()) {
         reservation.close();

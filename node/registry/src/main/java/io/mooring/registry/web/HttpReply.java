@@ -13,33 +13,33 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A response. Without further pages it is immutable, so that many requests can share it.
+ * An HTTP response. It is immutable unless it has {@code pages}, so many requests can share it.
  *
- * @param body its parts, which are never copied into one
- * @param pages the rest of a body that is too large to be in memory at once; null if there is none
+ * @param body the parts of the body, which are never concatenated
+ * @param pages the rest of a body that is too large to keep in memory, or null
  */
 public record HttpReply(
     int status, Map<String, String> headers, List<byte[]> body, @Nullable Pages pages) {
 
   public static final String JSON = "application/json";
 
-  /** What a route returns that writes the response itself; see {@link Exchange#routing}. */
+  /** Returned by a route that writes the response itself; see {@link Exchange#routing}. */
   public static final HttpReply WRITTEN_BY_ROUTE = empty(0);
 
-  /** The source of a streamed body, for one request. It must hold nothing that needs closing. */
+  /** The source of a streamed body for one request. It must not own resources that need closing. */
   @FunctionalInterface
   public interface Pages {
     /**
-     * Returns the next page, of about a MiB at most. Called on the request's loop when the caller
-     * has read the page before, and not at all once it has disconnected.
+     * Returns the next page, of at most about 1 MiB. It is called on the request's event loop once
+     * the client has read the previous page, and never after the client has disconnected.
      *
-     * @return null after the last page. A failure resets the connection, so that the caller cannot
-     *     take a part of the body for all of it
+     * @return null after the last page. A failure resets the connection, so that the client cannot
+     *     mistake a partial body for a complete one.
      */
     Future<byte @Nullable []> next();
   }
 
-  /** Creates a reply whose body is complete. */
+  /** Creates a response whose whole body is in memory. */
   public HttpReply(int status, Map<String, String> headers, List<byte[]> body) {
     this(status, headers, body, null);
   }
@@ -57,29 +57,32 @@ public record HttpReply(
         .with("X-Content-Type-Options", "nosniff");
   }
 
-  /** Encodes what {@link Json#encode} can. */
+  /** Returns a JSON response for any value that {@link Json#encode} supports. */
   public static HttpReply json(int status, @Nullable Object value) {
     return of(status, JSON, List.of(Json.encode(value).getBytes(UTF_8)));
   }
 
-  /** Returns it with one more header. */
+  /** Returns a copy with an additional header. */
   public HttpReply with(String name, String value) {
     Map<String, String> more = new HashMap<>(headers);
     more.put(name, value);
     return new HttpReply(status, more, body, pages);
   }
 
-  /** Returns it with a header for any text: all but printable ASCII is percent-encoded. */
+  /**
+   * Returns a copy with a header that may contain arbitrary text. Everything except printable ASCII
+   * is percent-encoded.
+   */
   public HttpReply withText(String name, String text) {
     return with(name, StatusMapper.percentEncode(text));
   }
 
-  /** Returns it with a body that goes on in pages. */
+  /** Returns a copy whose body continues with the given pages. */
   public HttpReply followedBy(Pages more) {
     return new HttpReply(status, headers, body, more);
   }
 
-  /** Returns the size of the body, without further pages. */
+  /** Returns the size of the body, excluding any pages. */
   public long sizeBytes() {
     long bytes = 0;
     for (byte[] part : body) {
@@ -88,7 +91,10 @@ public record HttpReply(
     return bytes;
   }
 
-  /** Returns whether another has the same status and the same parts. Pages are never the same. */
+  /**
+   * Returns whether another response has the same status and body parts. Always false if either has
+   * pages.
+   */
   public boolean hasContentOf(HttpReply other) {
     return status == other.status
         && pages == null

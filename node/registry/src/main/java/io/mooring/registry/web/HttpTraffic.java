@@ -18,13 +18,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests and watchers of a member's APIs over HTTP, for metrics and the console. Any thread.
+ * Tracks the requests and watchers of a member's HTTP APIs, for metrics and the console.
+ * Thread-safe.
  */
 public final class HttpTraffic {
 
-  /** What a route does. */
+  /** The type of operation that a route performs. */
   public enum Type {
-    /** Reads the catalogue, so no counter of the store knows of it. */
+    /** Reads the catalog, so the store's counters don't include it. */
     LIST,
     /** Reads the store. */
     READ,
@@ -36,25 +37,25 @@ public final class HttpTraffic {
     }
   }
 
-  /** The requests of one type in one API. */
+  /** Identifies the requests of one type in one API. */
   public record Kind(String api, Type type) {}
 
   public record Reply(Kind kind, int status) {}
 
-  /** The errors of a member that is unavailable, overloaded or too slow. */
+  /** The error codes that indicate an unavailable, overloaded or slow member. */
   private static final Set<Code> FAILURES =
       Set.of(Code.UNAVAILABLE, Code.RESOURCE_EXHAUSTED, Code.DEADLINE_EXCEEDED);
 
   /**
-   * The services whose changes a request waits for.
+   * The services that a request is watching.
    *
-   * @param byName false if these are all services of a namespace
+   * @param byName false if it watches all services in a namespace
    */
   public record Interest(Predicate<ServiceName> includes, boolean byName) {
     static final Interest NONE = new Interest(service -> false, false);
   }
 
-  /** A blocking query that waits, or an open stream of changes. */
+  /** A waiting blocking query, or an open change stream. */
   public record Watcher(Kind kind, String address, String user, Interest interest) {}
 
   private final Map<Reply, LongAdder> replies = new ConcurrentHashMap<>();
@@ -63,7 +64,7 @@ public final class HttpTraffic {
 
   private final LongAdder failures = new LongAdder();
 
-  /** Counts a reply. Its time is without the wait of a watcher. */
+  /** Records a response. {@code tookNs} excludes the time that a watcher spent waiting. */
   public void replied(Kind kind, int status, @Nullable WireError error, long tookNs) {
     if (error != null && FAILURES.contains(error.code())) {
       failures.increment();
@@ -86,7 +87,7 @@ public final class HttpTraffic {
     return watchers.values().stream();
   }
 
-  /** Returns the requests that have failed through no fault of their clients. */
+  /** Returns the number of requests that failed through no fault of the client. */
   public long failures() {
     return failures.sum();
   }
@@ -109,7 +110,7 @@ public final class HttpTraffic {
     return counts;
   }
 
-  /** Returns the durations of a type, for each API that has served it. */
+  /** Returns the duration histograms for a request type, one for each API that has served it. */
   public List<DurationsByResult> durations(Type type) {
     return durations.entrySet().stream()
         .filter(entry -> entry.getKey().type == type)

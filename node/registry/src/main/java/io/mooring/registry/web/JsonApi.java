@@ -19,8 +19,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Mooring's own APIs on the client URLs have in common: a token as the login, errors in the
- * form of etcd's gateway, and no access for the pages of other sites, whatever {@code --cors} says.
+ * The base class of Mooring's own APIs on the client URLs. They authenticate with a token, format
+ * errors like etcd's JSON gateway, and reject cross-origin browser requests regardless of {@code
+ * --cors}.
  */
 public abstract class JsonApi implements WebApi {
 
@@ -35,7 +36,7 @@ public abstract class JsonApi implements WebApi {
   /**
    * Creates an API without routes.
    *
-   * @param name as refusals and metrics call it, such as {@code console}
+   * @param name identifies the API in error messages and metrics, such as {@code console}
    */
   protected JsonApi(String name, HttpPipeline.Parts parts) {
     this.name = name;
@@ -45,7 +46,7 @@ public abstract class JsonApi implements WebApi {
             Code.PERMISSION_DENIED, "cross-origin requests to the " + name + " are not allowed");
   }
 
-  /** Serves a request below the path of the API. */
+  /** Serves a request under the API's path. */
   public final void handle(RoutingContext routing) {
     routing
         .response()
@@ -61,7 +62,9 @@ public abstract class JsonApi implements WebApi {
     pipeline.handle(routing);
   }
 
-  /** Responds with an error, for a route that writes its response itself and has not begun to. */
+  /**
+   * Sends an error response, for a route that writes its own response and has not started it yet.
+   */
   public final void refuse(HttpServerResponse response, WireError error) {
     if (!response.closed() && !response.headWritten()) {
       ReplyWriter.writeAtOnce(response, refusal(error));
@@ -90,19 +93,22 @@ public abstract class JsonApi implements WebApi {
     return status == 401 ? reply.with("WWW-Authenticate", "Bearer") : reply;
   }
 
-  /** Returns the status code of an error; by default that of the gateway, except for overload. */
+  /**
+   * Returns the status code for an error. The default matches the JSON gateway's, except that
+   * overload is 429.
+   */
   protected int statusOf(WireError error) {
     return error == EtcdError.TOO_MANY_REQUESTS
         ? HttpErrors.status(error)
         : JsonErrors.httpStatus(error.code());
   }
 
-  /** Returns the reply with a JSON text. */
+  /** Returns a response with a JSON body. */
   protected HttpReply reply(int status, Buffer json) {
     return HttpReply.of(status, HttpReply.JSON, List.of(json.getBytes()));
   }
 
-  /** Returns the parameters of a request's query, or throws in the words of these APIs. */
+  /** Returns a request's query parameters, rewording any validation error in this API's style. */
   protected static Map<String, List<String>> queryOf(Exchange exchange) {
     try {
       return exchange.parameters();
@@ -111,7 +117,7 @@ public abstract class JsonApi implements WebApi {
     }
   }
 
-  /** Returns the body of a request, or throws in the words of these APIs. */
+  /** Returns a request's JSON body, rewording any validation error in this API's style. */
   protected static JsonObject bodyOf(Exchange exchange) {
     try {
       return exchange.json();

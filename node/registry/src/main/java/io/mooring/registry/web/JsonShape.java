@@ -3,28 +3,31 @@ package io.mooring.registry.web;
 import io.vertx.core.buffer.Buffer;
 
 /**
- * What a JSON text will cost when it is parsed, found in one pass that builds no tree. Three bytes
- * of {@code {},} become a hundred on the heap, so the length of a body says little.
+ * Estimates the cost of parsing a JSON text, in one pass that builds no tree. The length alone is a
+ * poor guide, because the three bytes of {@code {},} become a hundred on the heap.
  *
- * @param heapBytes an upper estimate of the parsed tree
- * @param depth the deepest nesting of objects and arrays
+ * @param heapBytes an upper estimate of the parsed tree's size
+ * @param depth the maximum nesting depth of objects and arrays
  */
 record JsonShape(long heapBytes, int depth) {
 
-  /** A map or a list with its table, and the wrapper that Vert.x puts around it. */
+  /** The heap size of a map or list, its backing array and its Vert.x wrapper. */
   private static final int CONTAINER_BYTES = 176;
 
-  /** A string or a boxed number, with its entry in a map. */
+  /** The heap size of a string or boxed number, and its map entry. */
   private static final int VALUE_BYTES = 80;
 
-  /** Scans a text, which need not be well-formed: the parser stops at its first fault. */
+  /**
+   * Scans a text, which need not be well-formed, because the parser stops at the first error
+   * anyway.
+   */
   static JsonShape of(Buffer text) {
-    long heapBytes = 2L * text.length(); // one character beyond Latin-1 doubles a string
+    long heapBytes = 2L * text.length(); // one non-Latin-1 character doubles a string's size
     int depth = 0;
     int maxDepth = 0;
     boolean inString = false;
     boolean escaped = false;
-    byte[] bytes = text.getBytes(); // a copy costs less than a checked read of each byte
+    byte[] bytes = text.getBytes(); // cheaper than a bounds-checked read of each byte
     int at = 0;
     while (at < bytes.length) {
       byte next = bytes[at++];
@@ -47,7 +50,10 @@ record JsonShape(long heapBytes, int depth) {
     return new JsonShape(heapBytes, maxDepth);
   }
 
-  /** The parser allows comments, and a quote or a bracket in one means nothing. */
+  /**
+   * Skips a comment. The parser allows comments, and quotes and brackets inside them must be
+   * ignored.
+   */
   private static int afterComment(byte[] text, int afterSlash) {
     for (int at = afterSlash + 1; at < text.length; at++) {
       boolean ends =

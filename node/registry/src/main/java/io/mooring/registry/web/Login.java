@@ -6,10 +6,10 @@ import io.mooring.service.call.PasswordLogins;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
-/** What a request proves its user with, as it was sent and not yet checked. */
+/** The credentials that a request presents, before they have been verified. */
 public final class Login {
 
-  /** The login of a request without a password or a token. */
+  /** Represents a request with neither a password nor a token. */
   public static final Login NONE = new Login(null, null);
 
   private final @Nullable String userAndPassword;
@@ -20,17 +20,19 @@ public final class Login {
     this.token = token;
   }
 
-  /** Returns the login for {@code user:password}; {@link #NONE} for null. */
+  /** Wraps {@code user:password}. Returns {@link #NONE} for null. */
   public static Login password(@Nullable String userAndPassword) {
     return userAndPassword == null ? NONE : new Login(userAndPassword, null);
   }
 
-  /** Reads a header {@code Authorization}; {@link #NONE} unless it has the scheme Basic. */
+  /**
+   * Parses an {@code Authorization} header. Returns {@link #NONE} unless it uses the Basic scheme.
+   */
   public static Login basic(@Nullable String authorization) {
     return password(PasswordLogins.ofBasic(authorization));
   }
 
-  /** Returns the login for a token of Auth.Authenticate; {@link #NONE} for null. */
+  /** Wraps a token issued by Auth.Authenticate. Returns {@link #NONE} for null. */
   public static Login token(@Nullable String token) {
     return token == null ? NONE : new Login(null, token);
   }
@@ -39,14 +41,18 @@ public final class Login {
     return userAndPassword == null && token == null;
   }
 
-  /** Returns the name that comes with a password; empty without one. */
+  /**
+   * Returns the user name that accompanies the password, or an empty string if there is no
+   * password.
+   */
   String user() {
     return userAndPassword == null ? "" : userAndPassword.split(":", 2)[0];
   }
 
-  /** Checks a password. A token is passed on, since the access control checks it. */
+  /** Verifies a password. A token is passed through, because access control verifies it later. */
   Future<Credentials> check(PasswordLogins passwords, Loop loop, long deadlineNs) {
-    // As in the gateway, a certificate is no user: a browser sends it for the pages of any site.
+    // As in the JSON gateway, a client certificate does not identify a user, because a browser
+    // would present it on behalf of any website.
     return token == null
         ? passwords.check(loop, deadlineNs, userAndPassword)
         : Future.succeededFuture(Credentials.of(token, null));

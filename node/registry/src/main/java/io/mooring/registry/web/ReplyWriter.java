@@ -20,20 +20,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes one reply as fast as its caller reads it, and returns its memory to the budget afterwards.
+ * Writes one response as fast as the client reads it, and then releases its memory.
  *
- * <p>The network layer copies what it is given. So it gets one slice at a time, and the next when
- * the socket has taken that. {@link SlowReaders} decides how long that may take. Confined to the
- * loop of the request.
+ * <p>The network layer copies whatever it is given, so the body is written one slice at a time,
+ * each after the socket has accepted the previous one. {@link SlowReaders} decides how long that
+ * may take. Confined to the request's event loop.
  */
 final class ReplyWriter {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplyWriter.class);
 
-  /** The size of a slice, if the budget can spare it. */
+  /** The slice size that is used if the memory budget can spare it. */
   private static final int FAST_SLICE_BYTES = 64 << 10;
 
-  /** What a streamed reply reserves at least for its pages. */
+  /** The minimum memory that a streamed response reserves for its pages. */
   private static final int PAGE_BYTES = 1 << 20;
 
   private final Loop loop;
@@ -46,7 +46,7 @@ final class ReplyWriter {
   private int sliceBytes = HttpMemory.FREE_BYTES;
   private long reservedPageBytes;
 
-  // What is being written: the body of the reply, and then each of its pages.
+  // The data being written: first the response body, and then each page.
   private List<byte[]> parts;
   private int nextPart;
   private int offset;
@@ -69,12 +69,12 @@ final class ReplyWriter {
     this.parts = reply.body();
   }
 
-  /** Returns whether a reply is too small to be counted. */
+  /** Returns whether a response is small enough not to be charged to the memory budget. */
   static boolean isSmall(HttpReply reply) {
     return reply.pages() == null && reply.sizeBytes() <= HttpMemory.FREE_BYTES;
   }
 
-  /** Writes a reply that {@link #isSmall is small}. */
+  /** Writes a {@link #isSmall small} response in one step. */
   static void writeAtOnce(HttpServerResponse response, HttpReply reply) {
     writeHead(response, reply);
     response.end(VertxAdapters.wrap(Unpooled.wrappedBuffer(reply.body().toArray(new byte[0][]))));
@@ -90,7 +90,7 @@ final class ReplyWriter {
     }
   }
 
-  /** Counts the reply against the budget; false if it does not fit. */
+  /** Charges the response to the memory budget. Returns false if it does not fit. */
   boolean tryReserve(Holder client) {
     if (!reservation.tryRetain(client, reply.body())
         || (reply.pages() != null && !reservePage(PAGE_BYTES))) {
@@ -102,7 +102,7 @@ final class ReplyWriter {
     return true;
   }
 
-  /** One page is in memory at a time, so only the largest counts. */
+  /** Only one page is in memory at a time, so the reservation only needs to cover the largest. */
   private boolean reservePage(long bytes) {
     if (bytes > reservedPageBytes && !reservation.tryReserve(bytes - reservedPageBytes)) {
       return false;
@@ -171,13 +171,16 @@ final class ReplyWriter {
       parts = List.of(page);
       nextPart = 0;
       progress();
-      loop.execute(this::writeSlices); // a source that answers at once must not fill the stack
+      loop.execute(this::writeSlices); // avoids recursion if the source completes synchronously
     } else {
       reset();
     }
   }
 
-  /** Watches the caller anew, since a page may count in another account than the body. */
+  /**
+   * Records progress by registering with {@link SlowReaders} again, because a page may be charged
+   * to a different account than the body.
+   */
   private void progress() {
     if (reader != null) {
       reader.end();
@@ -193,7 +196,7 @@ final class ReplyWriter {
     reset();
   }
 
-  /** Breaks the response off, in a way that the caller cannot take for its end. */
+  /** Aborts the response, so that the client cannot mistake it for a complete one. */
   private void reset() {
     if (!finished && !response.closed()) {
       NettyChannel.reset(request);
@@ -201,7 +204,9 @@ final class ReplyWriter {
     finish();
   }
 
-  /** Returns the memory, when the reply is written or the caller has disconnected. */
+  /**
+   * Releases the memory. Called when the response has been written or the client has disconnected.
+   */
   void finish() {
     finished = true;
     parts = List.of();

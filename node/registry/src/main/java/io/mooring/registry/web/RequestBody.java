@@ -12,12 +12,12 @@ import io.vertx.core.http.HttpVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of one request, within the limit of its route and the member's budget. It stays in the
- * socket until it is {@link #read}. Confined to the loop of the request.
+ * Reads one request body, subject to the route's size limit and the member's memory budget. The
+ * body stays in the socket until {@link #read} is called. Confined to the request's event loop.
  */
 final class RequestBody {
 
-  /** A buffer doubles as it grows, so it may hold twice its content. */
+  /** A buffer grows by doubling, so its capacity can be twice its content. */
   private static final int GROWTH_FACTOR = 2;
 
   private final HttpServerRequest request;
@@ -37,7 +37,7 @@ final class RequestBody {
     request.pause();
   }
 
-  /** Returns false if the headers of a request say that no body follows. */
+  /** Returns false if the request's headers indicate that it has no body. */
   static boolean mayFollow(HttpServerRequest request) {
     String length = request.getHeader(HttpHeaders.CONTENT_LENGTH);
     return request.version() == HttpVersion.HTTP_2
@@ -45,7 +45,10 @@ final class RequestBody {
         || (length != null && !length.equals("0"));
   }
 
-  /** Resumes the request. Only bytes that have arrived count, so an announcement costs nothing. */
+  /**
+   * Resumes the request and reads its body. Only bytes that have arrived are charged, so a large
+   * Content-Length alone costs nothing.
+   */
   Future<@Nullable Buffer> read() {
     if ("100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
       request.response().writeContinue();
@@ -72,12 +75,12 @@ final class RequestBody {
     read.tryFail(error.exception());
   }
 
-  /** Drops what has not been read, so that the connection can carry the next request. */
+  /** Discards the unread part of the body, so that the connection can be reused. */
   void discardRest() {
     if (!read.future().succeeded()) {
       refuse(EtcdError.DEADLINE_EXCEEDED);
       if (!request.isEnded()) {
-        // Without its handlers the request no longer holds the bytes that have arrived.
+        // Removing the handlers drops the request's reference to the bytes received so far.
         request.handler(null).endHandler(null).exceptionHandler(null).resume();
       }
     }

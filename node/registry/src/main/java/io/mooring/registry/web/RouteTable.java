@@ -11,33 +11,38 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the route of a request by its method and path. Confined to one loop.
+ * Finds a request's route by method and path. Confined to one event loop.
  *
  * <p>A pattern is a path whose segments may be parameters:
  *
  * <ul>
- *   <li>{@code /apps/{app}/{id}}: each parameter matches one segment that is not empty;
- *   <li>{@code /kv/{key...}}: the last one matches the rest, which may be empty or have slashes.
+ *   <li>{@code /apps/{app}/{id}}: each parameter matches one non-empty segment.
+ *   <li>{@code /kv/{key...}}: a trailing wildcard matches the rest of the path, which may be empty
+ *       or contain slashes.
  * </ul>
  *
- * <p>Where several patterns match, the first segment in which they differ decides: a literal goes
- * before a parameter, and that before a rest. Literals are compared as they were sent, undecoded.
+ * <p>If several patterns match, the first segment in which they differ decides: a literal takes
+ * precedence over a parameter, and a parameter over a wildcard. Literals are compared with the
+ * undecoded path.
  */
 public final class RouteTable {
 
-  /** Stands for every method that has no route of its own with the same pattern. */
+  /** Matches any method that has no route of its own with the same pattern. */
   public static final String ANY_METHOD = "*";
 
   private static final String REST = "...}";
 
-  /** Serves the requests of a route, on their loop. */
+  /** Serves a route's requests on their event loop. */
   @FunctionalInterface
   public interface Handler {
-    /** What it throws or fails with becomes a {@link WebApi#refusal}. */
+    /** An exception or a failed future is turned into a response by {@link WebApi#refusal}. */
     Future<HttpReply> serve(Exchange exchange);
   }
 
-  /** A method and a pattern, with what the pipeline does before their handler runs. */
+  /**
+   * A method, a pattern and a handler, with the options that the pipeline applies before the
+   * handler runs.
+   */
   public static final class Route {
     private final String method;
     private final String pattern;
@@ -56,8 +61,8 @@ public final class RouteTable {
     }
 
     /**
-     * Makes the pipeline read the body; otherwise that is discarded. While users are on, it is read
-     * only for a caller who has logged in.
+     * Makes the pipeline read the request body, which is otherwise discarded. If authentication is
+     * enabled, the body is read only for an authenticated caller.
      */
     public Route body(int maxBytes) {
       maxBodyBytes = maxBytes;
@@ -65,15 +70,15 @@ public final class RouteTable {
     }
 
     /**
-     * States the least that a caller must have while users are on. The handler still checks the
-     * permissions for what it reads and writes.
+     * Sets the minimum access that a caller needs when authentication is enabled. The handler must
+     * still check permissions on the keys that it reads and writes.
      */
     public Route needs(Need least) {
       need = least;
       return this;
     }
 
-    /** States what its requests count as, where the method does not tell. */
+    /** Sets the request type for metrics, if the HTTP method does not imply it. */
     public Route countsAs(HttpTraffic.Type counted) {
       type = counted;
       return this;
@@ -87,7 +92,7 @@ public final class RouteTable {
       return pattern;
     }
 
-    /** Returns the undecoded value of a parameter, in a path that matches the pattern. */
+    /** Returns the undecoded value of a parameter. The path must match the pattern. */
     String parameterIn(String path, String name) {
       int start = 1;
       for (String segment : segments) {
@@ -106,15 +111,15 @@ public final class RouteTable {
     }
   }
 
-  /** The routes whose patterns begin with the same segments. */
+  /** A trie node for the routes whose patterns start with the same segments. */
   private static final class Node {
     final Map<String, Node> literals = new HashMap<>();
     @Nullable Node parameter;
 
-    /** By method, the routes whose patterns end here. */
+    /** The routes whose patterns end here, by method. */
     final Map<String, Route> ending = new HashMap<>();
 
-    /** By method, the routes whose next segment takes the rest. */
+    /** The routes whose next segment is a trailing wildcard, by method. */
     final Map<String, Route> takingRest = new HashMap<>();
 
     Node child(String segment) {
@@ -134,8 +139,8 @@ public final class RouteTable {
   /**
    * Adds a route.
    *
-   * @param method such as {@code GET}, or {@link #ANY_METHOD}
-   * @param pattern begins with a slash
+   * @param method an HTTP method such as {@code GET}, or {@link #ANY_METHOD}
+   * @param pattern must start with a slash
    */
   public Route add(String method, String pattern, Handler handler) {
     Check.that(pattern.startsWith("/"), "a pattern must begin with a slash");
@@ -156,7 +161,7 @@ public final class RouteTable {
     return Collections.unmodifiableList(routes);
   }
 
-  /** Returns the route of a request; null if it has none. */
+  /** Returns the matching route, or null. */
   @Nullable Route find(String method, String path) {
     return path.startsWith("/") ? find(root, method, path, 1) : null;
   }
@@ -169,7 +174,10 @@ public final class RouteTable {
         .toList();
   }
 
-  /** Matches the segments from an offset on. It recurses no deeper than the longest pattern. */
+  /**
+   * Matches the path's segments from offset {@code start}. The recursion depth is bounded by the
+   * longest pattern.
+   */
   private static @Nullable Route find(Node node, String method, String path, int start) {
     if (start > path.length()) {
       return withMethod(node.ending, method);

@@ -7,36 +7,43 @@ import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 
 /**
- * An API over HTTP: its routes, and the little in which the {@link HttpPipeline} differs for it.
- * One for each client loop, and confined to it.
+ * An HTTP API: its routes, and the few hooks through which it customizes the {@link HttpPipeline}.
+ * One instance per client event loop, and confined to it.
  */
 public interface WebApi {
 
-  /** Returns its routes. The pipeline asks once. */
+  /** Returns the routes. The pipeline calls this once. */
   RouteTable routes();
 
-  /** Finds the login in a request. It may throw an {@code EtcdException}. */
+  /** Extracts the credentials from a request. May throw an {@code EtcdException}. */
   Login login(HttpServerRequest request);
 
-  /** Returns the time after which a request is refused, unless it {@link Exchange#hold holds}. */
+  /**
+   * Returns the request timeout, which does not apply once a request is {@link Exchange#hold
+   * parked}.
+   */
   long timeoutNs();
 
-  /** Returns the reply for what a route has failed with, or for a refusal before the route. */
+  /**
+   * Returns the response for an error, whether the handler failed or the request was rejected
+   * before reaching it.
+   */
   HttpReply refusal(WireError error);
 
   /**
-   * Returns the reply to a request that has no route.
+   * Returns the response to a request that matches no route.
    *
-   * @param allowedMethods those that have a route for its path, in the order of their routes
+   * @param allowedMethods the methods that have a route for the request's path, in the order in
+   *     which the routes were added
    */
   HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods);
 
-  /** Returns the path that is looked up in the routes, for a path as it was sent. */
+  /** Maps a raw request path to the path that is looked up in the route table. */
   default String routedPath(String rawPath) {
     return rawPath;
   }
 
-  /** Returns the error for a body beyond the limit of its route. */
+  /** Returns the error for a body that exceeds its route's size limit. */
   default WireError tooLarge(int maxBytes) {
     return new TransportError(Code.OUT_OF_RANGE, "the request body exceeds " + maxBytes + " bytes");
   }

@@ -1,9 +1,10 @@
 /**
- * The HTTP that the catalogue, the console and the dialects share: the route table, the pipeline of
- * a request, and the budget of the memory that requests hold.
+ * The HTTP infrastructure that the catalog API, the console and the compatibility APIs share: the
+ * route table, the request pipeline, and the memory budget for requests. Start with {@link
+ * io.mooring.registry.web.HttpPipeline}.
  *
- * <p>Each client loop has its own instances, except for the budget. This package knows no
- * particular route, and does not serve the JSON gateway of etcd.
+ * <p>Each client event loop has its own instances, except for the budget. This package defines no
+ * routes, and does not serve etcd's JSON gateway.
  *
  * <p>Internal: not a supported API.
  */
