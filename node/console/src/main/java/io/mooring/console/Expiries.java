@@ -41,8 +41,8 @@ final class Expiries {
   }
 
   /**
-   * Returns the remaining milliseconds of those among some leases that expire first, by id and in
-   * that order. The map is empty if no leader answers.
+   * Returns the remaining milliseconds of up to {@code limit} of the given leases, keyed by ID and
+   * ordered soonest first. The map is empty if no leader responds.
    */
   Future<Map<Long, Long>> among(CallContext context, long[] ids, int limit) {
     return ids.length == 0

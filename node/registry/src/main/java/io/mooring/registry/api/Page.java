@@ -60,7 +60,8 @@ final class Page<T> {
   }
 
   /**
-   * Counts the next item, and keeps it if it is on the page. The order is by group, then by key.
+   * Counts the next item, and keeps it if it belongs on this page. Items must be sorted by group,
+   * and then by key.
    */
   void offer(byte[] itemGroup, byte[] itemKey, T item, int itemBytes) {
     count(1);

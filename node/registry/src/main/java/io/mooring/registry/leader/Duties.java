@@ -7,13 +7,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Decides whether this member is responsible for a duty.
+ * Decides whether this member is responsible for a cluster-wide task, called a <em>duty</em>.
  *
- * <p>The leader is. But in every rollout some member leads that lacks a flag. So each member
- * <em>offers</em> the duties that it can do, and the {@link MemberSurvey} learns what the others
- * offer. If the leader does not offer a duty, or cannot say, the connected member with the lowest
- * id that does stands in. Members that disagree about this for a moment both do the work, which is
- * safe; see {@link LeaderTask}. Any thread.
+ * <p>Normally the leader is responsible. During a rollout, however, the leader may be missing a
+ * flag. Each member therefore <em>offers</em> the duties that it can perform, and the {@link
+ * MemberSurvey} learns what the others offer. If the leader does not offer a duty, or cannot report
+ * its offers, the connected member with the lowest ID that offers it stands in. If members briefly
+ * disagree, both do the work, which is safe; see {@link LeaderTask}. Thread-safe.
  */
 public final class Duties {
 
