@@ -11,32 +11,32 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chunks of memory outside the heap for large replies. New arrays of the heap would be cleared
- * first, copied by the garbage collector while they wait, and copied again for the socket. Any
- * thread.
+ * A pool of off-heap chunks for large responses. A new heap array would have to be zeroed, copied
+ * by the garbage collector while the response is queued, and copied again to the socket.
+ * Thread-safe.
  */
 public final class ChunkPool {
 
   private final int maxChunks;
   private final AtomicInteger made = new AtomicInteger();
 
-  /** A stack: the chunk that came back last may still be in the processor's cache. */
+  /** Used as a stack, because the most recently returned chunk may still be in the CPU cache. */
   private final ConcurrentLinkedDeque<ByteBuffer> free = new ConcurrentLinkedDeque<>();
 
   /**
-   * Lent chunks that will not return. They count until the garbage collector has taken them: it may
-   * not run for long, since direct memory causes no collection.
+   * Lent chunks that will never be returned. They count against the limit until they are garbage
+   * collected, which may take a long time because direct memory does not trigger collections.
    */
   private final Set<Reference<ByteBuffer>> forgotten = ConcurrentHashMap.newKeySet();
 
   private final ReferenceQueue<ByteBuffer> collected = new ReferenceQueue<>();
 
-  /** Creates a pool that never holds or lends more than {@code maxBytes} in all. */
+  /** Creates a pool whose free and lent chunks together never exceed {@code maxBytes}. */
   public ChunkPool(long maxBytes) {
     maxChunks = (int) Math.min(Integer.MAX_VALUE, maxBytes / WireBuffer.CHUNK_BYTES);
   }
 
-  /** Returns an empty chunk of {@link WireBuffer#CHUNK_BYTES}; null when all are lent. */
+  /** Returns an empty chunk of {@link WireBuffer#CHUNK_BYTES}, or null if the pool is exhausted. */
   @Nullable ByteBuffer take() {
     ByteBuffer chunk = free.poll();
     if (chunk != null) {
@@ -53,17 +53,19 @@ public final class ChunkPool {
     return ByteBuffer.allocateDirect(WireBuffer.CHUNK_BYTES);
   }
 
-  /** Adds a chunk to the free ones; the next {@link #take} may return it. */
+  /** Returns a chunk to the pool. The next {@link #take} may reuse it. */
   void giveBack(ByteBuffer chunk) {
     free.push(chunk.clear());
   }
 
-  /** Lets a new chunk replace a lent one, once the garbage collector has taken that. */
+  /**
+   * Abandons a lent chunk. The pool may allocate a replacement once it has been garbage collected.
+   */
   void forget(ByteBuffer chunk) {
     forgotten.add(new PhantomReference<>(chunk, collected));
   }
 
-  /** Chunks that are lent at the moment. */
+  /** Returns the number of chunks currently lent. */
   int lent() {
     return made.get() - free.size() - forgotten.size();
   }

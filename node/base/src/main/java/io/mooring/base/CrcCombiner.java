@@ -1,12 +1,12 @@
 package io.mooring.base;
 
 /**
- * Computes the CRC of two concatenated texts from their CRCs, as zlib's {@code crc32_combine} does.
- * Any thread.
+ * Computes the CRC of two concatenated byte sequences from their individual CRCs, like zlib's
+ * {@code crc32_combine}. Thread-safe.
  *
- * <p>A CRC is the remainder of a polynomial. Appending n bytes multiplies what stands before them
- * by x^(8n), their <i>shift</i>, and adds their CRC. Polynomials have their lowest power in the
- * highest bit.
+ * <p>A CRC is the remainder of a polynomial division. Appending n bytes multiplies the preceding
+ * data by x^(8n), called the <i>shift</i>, and adds the CRC of those bytes. Polynomials are stored
+ * with the lowest power in the highest bit.
  */
 public enum CrcCombiner {
   CRC32(0xedb88320),
@@ -21,7 +21,10 @@ public enum CrcCombiner {
     this.polynomial = polynomial;
   }
 
-  /** Returns the shift of a text, which is never 0. It is slow enough to be worth keeping. */
+  /**
+   * Returns the shift for a sequence of this length, which is never 0. The computation is slow
+   * enough that the result is worth caching.
+   */
   public int shiftOf(int byteCount) {
     Check.that(byteCount >= 0, "a negative length", byteCount);
     int shift = ONE;
@@ -36,9 +39,9 @@ public enum CrcCombiner {
   }
 
   /**
-   * Returns the CRC of a first text followed by a second one.
+   * Returns the CRC of the first sequence followed by the second.
    *
-   * @param secondShift from {@link #shiftOf} the length of the second text
+   * @param secondShift the result of {@link #shiftOf} for the second sequence's length
    */
   public int combine(int firstCrc, int secondCrc, int secondShift) {
     return multiply(firstCrc, secondShift) ^ secondCrc;

@@ -9,15 +9,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The conditions of a member that fail no request yet, and that its operator must know of (G10).
- * The part that detects one raises it here, and it appears in the log, in a metric with an alert,
- * and in the console's verdict. Any thread.
+ * A member's health warnings: conditions that don't fail any request yet, but need an operator's
+ * attention (G10). The component that detects a condition raises it here. It then appears in the
+ * server log, in a metric that has an alert, and in the console's health summary. Thread-safe.
  */
 public final class Dangers {
 
   private static final Logger LOG = LoggerFactory.getLogger(Dangers.class);
 
-  /** One condition, which is raised or clear. */
+  /** A health warning, which is either raised or clear. */
   public static final class Danger {
     private final String id;
     private final String title;
@@ -36,16 +36,16 @@ public final class Dangers {
       return title;
     }
 
-    /** Returns the text with which it is raised; null while it is clear. */
+    /** Returns the advice that the warning was raised with, or null while it is clear. */
     public @Nullable String advice() {
       return advice.get();
     }
 
     /**
-     * Raises it, and logs that unless it is raised with this text already.
+     * Raises the warning and logs it, unless it is already raised with the same advice.
      *
-     * @param newAdvice sentences that say what is wrong and what to do. Every user of the console
-     *     sees them, so they name no namespace, service or key
+     * @param newAdvice full sentences that say what is wrong and what to do. Every console user can
+     *     see them, so they must not name a namespace, service or key
      */
     public void raise(String newAdvice) {
       if (!newAdvice.equals(advice.getAndSet(newAdvice))) {
@@ -53,7 +53,7 @@ public final class Dangers {
       }
     }
 
-    /** Clears it, and logs that if it was raised. */
+    /** Clears the warning. Logs a message if it was raised. */
     public void clear() {
       if (advice.getAndSet(null) != null) {
         LOG.info("health warning {} has cleared", id);
@@ -64,10 +64,10 @@ public final class Dangers {
   private final Map<String, Danger> declared = new ConcurrentSkipListMap<>();
 
   /**
-   * Adds a danger, which is clear.
+   * Declares a health warning, initially clear.
    *
-   * @param id the label in the metric, such as {@code plain-listener}; it never changes
-   * @param title a sentence without its period
+   * @param id the metric label, such as {@code plain-listener}, which must never change
+   * @param title a sentence without a trailing period
    */
   public Danger declare(String id, String title) {
     Danger danger = new Danger(id, title);
@@ -75,13 +75,13 @@ public final class Dangers {
     return danger;
   }
 
-  /** Returns whether a danger is declared and raised. */
+  /** Returns whether the warning with this ID is declared and raised. */
   public boolean isRaised(String id) {
     Danger danger = declared.get(id);
     return danger != null && danger.advice() != null;
   }
 
-  /** Returns all that are declared, raised or not. */
+  /** Returns all declared warnings, whether raised or not. */
   public List<Danger> all() {
     return List.copyOf(declared.values());
   }

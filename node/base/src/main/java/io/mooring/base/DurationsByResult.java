@@ -1,8 +1,9 @@
 package io.mooring.base;
 
 /**
- * Durations of an operation, separately for successes and failures, in nanoseconds. The buckets are
- * etcd's, because Prometheus can only add up histograms with equal buckets. Any thread.
+ * Latency histograms for an operation, in nanoseconds: one for successes and one for failures. The
+ * buckets match etcd's, because Prometheus can aggregate histograms only if their buckets are
+ * equal. Thread-safe.
  */
 public final class DurationsByResult {
 
@@ -14,27 +15,24 @@ public final class DurationsByResult {
     failed = Histogram.doubling(firstBoundNs, bounds);
   }
 
-  /** Creates the buckets for steps inside the server: from 0.1 ms to 52 s. */
+  /** Creates histograms for internal steps, with buckets from 0.1 ms to 52 s. */
   public static DurationsByResult ofSteps() {
     return new DurationsByResult(100_000, 20);
   }
 
-  /** Creates the buckets for whole requests: from 1 ms to 8 s. */
+  /** Creates histograms for whole requests, with buckets from 1 ms to 8 s. */
   public static DurationsByResult ofRequests() {
     return new DurationsByResult(1_000_000, 14);
   }
 
-  /** Adds the duration of one operation. */
   public void record(boolean success, long tookNs) {
     (success ? succeeded : failed).record(tookNs);
   }
 
-  /** Durations of successful operations. */
   public Histogram succeeded() {
     return succeeded;
   }
 
-  /** Durations of failed operations. */
   public Histogram failed() {
     return failed;
   }

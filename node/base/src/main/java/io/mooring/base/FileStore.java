@@ -5,31 +5,34 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The file operations of the log, within one directory; tests simulate them with faults. Creating,
- * renaming and deleting is durable only after {@link #syncDirectory}, and written bytes only after
- * {@link File#sync}.
+ * File operations on a single directory, as used by the Raft log. Tests simulate them to inject
+ * faults. Creating, renaming or deleting a file is durable only after {@link #syncDirectory}, and
+ * written data only after {@link File#sync}.
  */
 public interface FileStore {
 
-  /** Names of all files in the directory, in no particular order. */
+  /** Returns the names of all files in the directory, in no particular order. */
   List<String> list() throws IOException;
 
   /** Opens an existing file for reading and writing. */
   File open(String name) throws IOException;
 
-  /** Creates a file that only its owner may read; it must not exist. */
+  /** Creates a file that only its owner can read. The file must not already exist. */
   File create(String name) throws IOException;
 
-  /** Renames a file; the new name must not exist. */
+  /** Renames a file. The target must not exist. */
   void rename(String from, String to) throws IOException;
 
-  /** Renames a file and replaces a file of the new name atomically. */
+  /** Renames a file, atomically replacing any existing target. */
   void replace(String from, String to) throws IOException;
 
-  /** Deletes a file, unless an earlier attempt has done so and failed nevertheless. */
+  /**
+   * Deletes a file if it exists. An earlier attempt may have deleted it despite reporting a
+   * failure.
+   */
   void delete(String name) throws IOException;
 
-  /** Free bytes of the disk; {@link Long#MAX_VALUE} when they are unknown. */
+  /** Returns the free disk space, or {@link Long#MAX_VALUE} if it is unknown. */
   long freeBytes();
 
   /** Makes the directory's entries durable. */
@@ -38,23 +41,28 @@ public interface FileStore {
   /** An open file. Used by one thread at a time. */
   interface File extends AutoCloseable {
 
-    /** Size in bytes. */
+    /** Returns the size in bytes. */
     long size() throws IOException;
 
-    /** Reads at a position, possibly less than requested; returns -1 at the end. */
+    /**
+     * Reads at a position, possibly fewer bytes than requested. Returns -1 at the end of the file.
+     */
     int read(ByteBuffer to, long position) throws IOException;
 
-    /** Writes at a position, possibly less than requested, but at least one byte. */
+    /** Writes at a position. May write fewer bytes than requested, but always at least one. */
     int write(ByteBuffer from, long position) throws IOException;
 
-    /** Makes the content durable. A failure is final: the kernel may have dropped the data (S2). */
+    /**
+     * Makes the contents durable. A failure must not be retried, because the kernel may have
+     * dropped the data (S2).
+     */
     void sync() throws IOException;
 
     @Override
     void close() throws IOException;
   }
 
-  /** Writes a whole buffer, since a single write may be short (S3). */
+  /** Writes the entire buffer, continuing after short writes (S3). */
   static void writeFully(File file, ByteBuffer from, long position) throws IOException {
     long at = position;
     while (from.hasRemaining()) {

@@ -3,9 +3,8 @@ package io.mooring.base;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts values in buckets, for metrics. Adding a value costs a few comparisons and two increments
- * without contention, and allocates nothing. The owner chooses the unit, usually nanoseconds. Any
- * thread.
+ * A bucketed histogram for metrics. Recording a value takes a few comparisons and two uncontended
+ * increments, and does not allocate. The owner chooses the unit, usually nanoseconds. Thread-safe.
  */
 public final class Histogram {
 
@@ -24,12 +23,12 @@ public final class Histogram {
     }
   }
 
-  /** Creates buckets with these inclusive upper bounds, and one for all larger values. */
+  /** Creates a histogram with these inclusive upper bounds, plus an overflow bucket. */
   public static Histogram of(long... upperBounds) {
     return new Histogram(upperBounds.clone());
   }
 
-  /** Creates buckets whose upper bounds double, starting with the given one. */
+  /** Creates a histogram whose upper bounds start at {@code first} and double each time. */
   public static Histogram doubling(long first, int bounds) {
     long[] upperBounds = new long[bounds];
     for (int i = 0; i < bounds; i++) {
@@ -38,7 +37,6 @@ public final class Histogram {
     return new Histogram(upperBounds);
   }
 
-  /** Adds a value. */
   public void record(long value) {
     int bucket = 0;
     while (bucket < upperBounds.length && value > upperBounds[bucket]) {
@@ -48,12 +46,12 @@ public final class Histogram {
     sum.add(value);
   }
 
-  /** Returns the inclusive upper bounds of all buckets but the last, which has none. */
+  /** Returns the inclusive upper bound of each bucket except the overflow bucket. */
   public long[] upperBounds() {
     return upperBounds.clone();
   }
 
-  /** Returns the number of values in each bucket; the last one has no upper bound. */
+  /** Returns the number of values in each bucket, with the overflow bucket last. */
   public long[] counts() {
     long[] now = new long[counts.length];
     for (int i = 0; i < now.length; i++) {

@@ -16,13 +16,16 @@ import java.util.List;
 /** Describes why a file operation failed, for log messages. */
 public final class IoReason {
 
-  /** What Unix and Windows say of a full disk, where that is not translated. */
+  /** The untranslated Unix and Windows error messages for a full disk. */
   private static final List<String> DISK_FULL_TEXTS =
       List.of("No space left on device", "quota exceeded", "not enough space on the disk");
 
   private IoReason() {}
 
-  /** Whether an operation failed because the disk, or the quota of a user on it, is full. */
+  /**
+   * Returns whether an operation failed because the disk is full or the user's disk quota is
+   * exhausted.
+   */
   public static boolean isFullDisk(IOException fault) {
     String message =
         String.valueOf(
@@ -32,9 +35,9 @@ public final class IoReason {
   }
 
   /**
-   * The JDK drops the error number and keeps the C library's text for it, in the language of the
-   * process. So the text is compared with what the same library says for the number, which Netty's
-   * native transport can ask it.
+   * Returns whether {@code message} is the text for an errno. The JDK discards the errno and keeps
+   * only the C library's localized text, so we compare it with the same library's text for that
+   * errno, obtained through Netty's native transport.
    */
   private static boolean describes(String message, int number) {
     if (!Epoll.isAvailable()) {
@@ -45,8 +48,8 @@ public final class IoReason {
   }
 
   /**
-   * Returns words to append to a refusal, which name the owner of the file, or of the nearest
-   * directory that can be seen. Empty if that is this user.
+   * Returns a suffix for a permission error that names the owner of the file, or of its nearest
+   * visible ancestor. Returns an empty string if the current user is the owner.
    */
   public static String ownerHint(AccessDeniedException denied) {
     Path seen = denied.getFile() == null ? null : Path.of(denied.getFile()).toAbsolutePath();
@@ -63,7 +66,10 @@ public final class IoReason {
     }
   }
 
-  /** Returns the reason alone, for a path that may be a key pasted in place of its file name. */
+  /**
+   * Returns the reason without the path, for cases where a private key may have been pasted in
+   * place of its file name.
+   */
   public static String withoutPath(IOException fault) {
     if (fault instanceof NoSuchFileException) {
       return "no such file or directory";
@@ -76,7 +82,7 @@ public final class IoReason {
     return reason == null ? fault.getClass().getSimpleName() : reason;
   }
 
-  /** Returns the reason in words; some exceptions of the JDK have only a class name and a path. */
+  /** Returns a readable reason. Some JDK exceptions carry only a class name and a path. */
   public static String of(IOException fault) {
     if (fault instanceof NoSuchFileException missing) {
       return missing.getFile() + ": no such file or directory";

@@ -1,292 +1,338 @@
 package io.mooring.base;
 
 /**
- * The limits that a client or an operator can reach, each with its reason and its effect. Those of
- * a single route, field or dialect stand beside it, and the accounts of memory in {@link
- * MemoryUse}. Each constant ends with its unit. {@code HEAP_PART} is a divisor of the heap; where a
- * limit has both a size and a part, the smaller one holds.
+ * The limits that a client or operator can reach, each with its rationale and effect. Limits
+ * specific to one route, field or compatibility API are declared with that code, and memory
+ * accounts are in {@link MemoryUse}.
  *
- * <p>docs/reference/limits.md shows the same table to operators, with flags and metrics. A test
- * compares the two.
+ * <p>Each constant's name ends with its unit. A {@code HEAP_PART} is a divisor of the heap size; if
+ * a limit has both a size and a divisor, the smaller result applies.
+ *
+ * <p>docs/reference/limits.md presents the same table to operators, with flags and metrics. A test
+ * keeps the two in sync.
  */
 public final class Limits {
 
   // Connections
 
-  /** Client connections of a member. A further one is closed when it is accepted. */
+  /**
+   * Maximum client connections per member. Additional connections are closed as soon as they are
+   * accepted.
+   */
   public static final int CONNECTIONS = 20_000;
 
   /**
-   * File descriptors that connections leave to the log, to temporary files and to other members.
-   * They also leave those that are open at the start, and the shares of engine, DNS and probes.
+   * File descriptors reserved for the Raft log, temporary files and peer connections. Client
+   * connections also cannot use the descriptors that are open at startup, or those set aside for
+   * the engine, DNS and probes.
    */
   public static final int RESERVED_FILES = 100;
 
-  /** Time in which a new connection must send its first request or HTTP/2 settings, or close. */
+  /** Time for a new connection to send its first request or HTTP/2 settings before it is closed. */
   public static final int FIRST_REQUEST_SECONDS = 10;
 
-  /** Time after which an HTTP/1.1 connection without a request closes. */
+  /** Idle timeout for HTTP/1.1 connections. */
   public static final int IDLE_HTTP_SECONDS = 120;
 
-  /** Open calls of a connection; HTTP/2 clients let further ones wait. etcd allows 2^32 - 1. */
+  /**
+   * Maximum concurrent calls per connection. HTTP/2 clients queue additional calls. etcd allows
+   * 2^32 - 1.
+   */
   public static final int STREAMS_PER_CONNECTION = 10_000;
 
   /**
-   * Headers of a request, uncompressed, and its first line. Larger ones get status 431 or 414. An
-   * HTTP/2 connection ends when the headers are a quarter larger than this, because they may have
-   * no end.
+   * Maximum size of a request's uncompressed headers (status 431 if exceeded) and of its request
+   * line (status 414). An HTTP/2 connection is closed if the headers exceed this by a quarter,
+   * because they might never end.
    */
   public static final int HEADERS_BYTES = 16 << 10;
 
-  /** Period in which the four limits below count. Reaching one ends the connection. */
+  /** The counting window for the next four limits. Reaching any of them closes the connection. */
   public static final int ABUSE_PERIOD_SECONDS = 10;
 
   /**
-   * Calls that a client cancels before the server has answered anything. Opening and canceling
-   * calls is an attack, since it avoids {@link #STREAMS_PER_CONNECTION}. Canceling answered calls
-   * is free: Go clients do it after each renewal of a lease, tens of thousands of times a second. A
-   * timeout counts as an answer, so busy clients whose calls all time out stay below the limit.
+   * Maximum calls that a client may cancel before the server has sent any response. Rapidly opening
+   * and canceling calls is an attack that bypasses {@link #STREAMS_PER_CONNECTION}. Cancellations
+   * after a response are not counted, because Go clients cancel after every lease renewal, tens of
+   * thousands of times per second. A timeout counts as a response, so a busy client whose calls all
+   * time out stays under the limit.
    */
   public static final int UNANSWERED_CANCELS = 50_000;
 
-  /** Calls that the server must reset because of malformed frames. Real clients cause none. */
+  /** Maximum calls that the server resets because of malformed frames. Real clients cause none. */
   public static final int MALFORMED_CALLS = 1_000;
 
-  /** HTTP/2 frames with settings, with priorities or of unknown types. Real clients send few. */
+  /** Maximum HTTP/2 SETTINGS, PRIORITY and unknown frames. Real clients send few. */
   public static final int CONTROL_FRAMES = 1_000;
 
   /**
-   * HTTP/2 frames that extend a window, and pings. Real clients send about one for each frame that
-   * they get.
+   * Maximum HTTP/2 WINDOW_UPDATE and PING frames. Real clients send about one for each frame that
+   * they receive.
    */
   public static final int FLOW_CONTROL_FRAMES = 2_000_000;
 
   /**
-   * TLS handshakes in progress, for each processor. A further connection takes the place of one
-   * whose client has stalled, or is closed. Java 17 computes this many in about 4 seconds.
+   * Maximum concurrent TLS handshakes per processor. An additional connection replaces a stalled
+   * handshake, or is closed if there is none. Java 17 completes this many in about 4 seconds.
    */
   public static final int HANDSHAKES_PER_PROCESSOR = 1_000;
 
-  /** A frame on a WebSocket. A longer one closes the WebSocket. */
+  /** Maximum WebSocket frame size. A larger frame closes the WebSocket. */
   public static final int WEB_SOCKET_FRAME_BYTES = 4 << 20;
 
-  // Logins
+  // Authentication
 
-  /** Different passwords that wait to be checked for one user name; equal ones are checked once. */
+  /**
+   * Maximum distinct passwords queued for verification per user name. Identical passwords are
+   * verified once.
+   */
   public static final int PASSWORDS_PER_USER = 64;
 
   /**
-   * The name of a new user or role. It is a key in the file of a snapshot, whose format allows no
-   * longer ones.
+   * Maximum length of a new user or role name. The name becomes a key in backup files, whose format
+   * does not allow longer keys.
    */
   public static final int USER_NAME_BYTES = 32 << 10;
 
   // Requests
 
   /**
-   * An encoded write. A larger one gets "etcdserver: request is too large". All members must have
-   * the same limit.
+   * Maximum size of an encoded write. Larger writes fail with "etcdserver: request is too large".
+   * All members must use the same limit.
    */
   public static final int REQUEST_BYTES = 1_572_864;
 
   /**
-   * What a gRPC message may have beyond {@link #REQUEST_BYTES}. The call with a larger message
-   * fails with "grpc: received message larger than max".
+   * How far a gRPC message may exceed {@link #REQUEST_BYTES}. Larger messages fail with "grpc:
+   * received message larger than max".
    */
   public static final int MESSAGE_OVERHEAD_BYTES = 512 << 10;
 
-  /** Operations of a transaction, in the longest of its three lists. */
+  /** Maximum operations in each of a transaction's three lists. */
   public static final int TXN_OPERATIONS = 128;
 
   /**
-   * Levels of nested transactions, including the outermost. At its default limit of operations etcd
-   * allows the same depth, because each level uses up at least one operation of its parent. No flag
-   * changes this, so the recursion over a request stays limited.
+   * Maximum transaction nesting depth, including the outermost level. etcd allows the same depth at
+   * its default operation limit, because each level uses at least one of its parent's operations.
+   * This limit is not configurable, which keeps recursion over a request bounded.
    */
   public static final int TXN_DEPTH = 129;
 
-  /** etcd's longest time to live of a lease, about 285 years. */
+  /** etcd's maximum lease TTL, about 285 years. */
   public static final long LEASE_TTL_SECONDS = 9_000_000_000L;
 
-  /** Active alarms, beyond which only members can raise more. */
+  /** Maximum active alarms. Beyond this, only members can raise more. */
   public static final int ALARMS = 1024;
 
-  /** Heap for the peer URLs of all members. */
+  /** Maximum heap used by the peer URLs of all members. */
   public static final int PEER_URL_BYTES = 256 << 10;
 
-  /** Time in which a client must send a large request, once the server has room for it. */
+  /** Time for a client to send a large request, once the server has memory for it. */
   public static final int REQUEST_ARRIVAL_SECONDS = 60;
 
-  // Replies
+  // Responses
 
-  /** Time in which a client must take a reply, or its next MiB, while others lack that memory. */
+  /**
+   * Time for a client to read a response, or its next MiB, while other clients need that memory.
+   */
   public static final int SLOW_READER_SECONDS = 5;
 
-  /** Memory outside the heap that large replies use first, and that is kept for the next ones. */
+  /** Size of the reusable off-heap buffer pool, which large responses use before the heap. */
   public static final long REPLY_POOL_BYTES = 64L << 20;
 
   /**
-   * Time in which a client must take a large reply, or the next MiB of it. The call is reset after
-   * that, since its reply occupies memory.
+   * Time for a client to read a large response, or its next MiB. After that, the call is reset to
+   * free the response's memory.
    */
   public static final int UNREAD_REPLY_SECONDS = 30;
 
   /**
-   * Calls that read the whole store at the same time: hashes, snapshots and defragmentations. A
-   * further one gets "etcdserver: too many requests".
+   * Maximum concurrent calls that scan the whole store: hashes, backups and defragmentations.
+   * Additional calls fail with "etcdserver: too many requests".
    */
   public static final int STORE_SCANS = 4;
 
-  /** Memory for sorting in each of the {@link #STORE_SCANS}; the rest goes to a temporary file. */
+  /** Sort memory for each of the {@link #STORE_SCANS}. The rest spills to a temporary file. */
   public static final long STORE_SCAN_BYTES = 32L << 20;
 
   /** See {@link #STORE_SCAN_BYTES}. */
   public static final int STORE_SCAN_BYTES_HEAP_PART = 32;
 
   /**
-   * Time in which a client must take a snapshot of the store, whose history is kept meanwhile. What
-   * it has taken extends this time.
+   * Time for a client to download a backup, during which the store's history is retained. The
+   * deadline is extended as the client reads.
    */
   public static final int SNAPSHOT_SECONDS = 600;
 
-  /** A client gets a second more for each such part of a snapshot. */
+  /** Amount of downloaded backup data that extends the deadline by one second. */
   public static final int SNAPSHOT_RATE_BYTES = 256 << 10;
 
   // Watches
 
-  /** Responses queued for one watch stream. Its watchers wait, and catch up from the engine. */
+  /**
+   * Maximum queued responses per watch stream. Beyond this, the stream's watchers pause and later
+   * catch up from the engine.
+   */
   public static final int WATCH_RESPONSES = 1_024;
 
-  /** The same limit in bytes. */
+  /** Like {@link #WATCH_RESPONSES}, but in bytes. */
   public static final long WATCH_RESPONSE_BYTES = 8L << 20;
 
-  /** Events of one revision that are kept in memory. More are read and sent in parts. */
+  /**
+   * Maximum size of one revision's events in memory. Larger revisions are read and sent in parts.
+   */
   public static final long WATCH_REVISION_BYTES = 4L << 20;
 
   /** See {@link #WATCH_REVISION_BYTES}. */
   public static final int WATCH_REVISION_BYTES_HEAP_PART = 128;
 
-  // The catalogue of services
+  // Service catalog
 
-  /** What the catalogue keeps of one instance or control key. A larger one is skipped. */
+  /** Maximum size of one instance or override in the catalog. Larger entries are skipped. */
   public static final int CATALOGUE_ENTRY_BYTES = 32 << 10;
 
   /**
-   * Events that wait for the catalogue; also at most a quarter of its memory. Beyond it the
-   * catalogue reads its keys again instead.
+   * Maximum size of the events queued for the catalog, also capped at a quarter of its memory.
+   * Beyond this, the catalog reloads its keys instead.
    */
   public static final long CATALOGUE_QUEUE_BYTES = 16L << 20;
 
-  /** The latest changes of instances. A stream that lags further is told to list again. */
+  /**
+   * Number of recent instance changes retained. A stream that falls further behind is told to list
+   * again.
+   */
   public static final int CATALOGUE_CHANGES = 10_000;
 
-  /** Streams of the catalogue's changes. A further one gets "too many requests". */
+  /** Maximum catalog change streams. Additional streams fail with "too many requests". */
   public static final int CATALOGUE_STREAMS = 1_000;
 
-  /** Nesting of objects and arrays in a body for those APIs. */
+  /** Maximum nesting depth of objects and arrays in a JSON request body for the registry APIs. */
   public static final int JSON_DEPTH = 32;
 
-  /** Requests in the protocol of another registry that wait for a change, on one member. */
+  /** Maximum blocking queries per member, in the compatibility APIs. */
   public static final int DIALECT_WAITING = 20_000;
 
   /**
-   * Time without a leader after which a member counts as cut off from a majority, for the clients
-   * of all dialects. An election takes less.
+   * Time without a leader after which the compatibility APIs treat a member as partitioned from the
+   * majority. Longer than an election takes.
    */
   public static final int LEADERLESS_SECONDS = 3;
 
   /**
-   * Age of its state from which a member counts as one without a leader; at least two election
-   * timeouts. With {@link #LEADERLESS_SECONDS}, it stays below the shortest TTL of a Consul
-   * session.
+   * Age of a member's state at which the member is treated as leaderless; at least two election
+   * timeouts are allowed. The sum of this and {@link #LEADERLESS_SECONDS} is less than the minimum
+   * TTL of a Consul session.
    */
   public static final int STALE_STATE_SECONDS = 5;
 
   /**
-   * Services without an instance that the catalogue remembers. Beyond it the oldest is forgotten.
+   * Maximum services without instances that the catalog remembers. Beyond this, the oldest is
+   * forgotten.
    */
   public static final int CATALOGUE_VANISHED_SERVICES = 1_000;
 
-  /** Health checks of one instance. A registration with more is refused. */
+  /** Maximum health checks per instance. A registration with more is rejected. */
   public static final int INSTANCE_CHECKS = 16;
 
-  /** The longest timeout of a probe. A registration with a longer one is refused. */
+  /** Maximum probe timeout. A registration with a longer one is rejected. */
   public static final int PROBE_TIMEOUT_SECONDS = 30;
 
-  /** Probes that a member has under way, see {@link OpenFiles#MAX_PROBES}. Further ones wait. */
+  /**
+   * Maximum concurrent probes per member; see also {@link OpenFiles#MAX_PROBES}. Additional probes
+   * wait.
+   */
   public static final int PROBES = 1_000;
 
-  /** Leases held by the expiry guard that the leader names. A list lacks the further ones. */
+  /**
+   * Maximum leases that the leader lists as protected by the expiry guard. The rest are omitted.
+   */
   public static final int LISTED_HELD_LEASES = 50_000;
 
   // Writes
 
   /**
-   * Writes that are committed and not applied. Beyond it a write gets "etcdserver: too many
+   * Maximum committed but unapplied writes. Beyond this, writes fail with "etcdserver: too many
    * requests", as in etcd.
    */
   public static final int UNAPPLIED_WRITES = 5_000;
 
   /**
-   * The same limit for requests that free space or repair the cluster, such as revoking a lease or
-   * a compaction.
+   * Like {@link #UNAPPLIED_WRITES}, but for requests that free space or repair the cluster, such as
+   * lease revocations and compactions.
    */
   public static final int UNAPPLIED_PRIVILEGED_WRITES = 10_000;
 
   /**
-   * Size of the log on disk up to which a leader keeps entries that another member lacks. A member
-   * that lacks older ones gets a snapshot of the whole state.
+   * Maximum on-disk size of the Raft log that a leader retains for lagging members. A member that
+   * needs older entries receives a Raft snapshot instead.
    */
   public static final long HELD_LOG_BYTES = 1L << 30;
 
-  /** Bytes of snapshots that a leader sends to members in a second: half of a gigabit link. */
+  /**
+   * Maximum rate at which a leader sends Raft snapshots, in bytes per second: half of a gigabit
+   * link.
+   */
   public static final long SNAPSHOT_SEND_RATE_BYTES = 64L << 20;
 
-  /** Writes that wait for consensus. Beyond it a write gets "etcdserver: too many requests". */
+  /**
+   * Maximum writes waiting to enter the Raft log. Beyond this, writes fail with "etcdserver: too
+   * many requests".
+   */
   public static final int WAITING_WRITES = 1 << 16;
 
-  /** The same limit in bytes. */
+  /** Like {@link #WAITING_WRITES}, but in bytes. */
   public static final long WAITING_WRITE_BYTES = 64L << 20;
 
   /** See {@link #WAITING_WRITE_BYTES}. */
   public static final int WAITING_WRITE_BYTES_HEAP_PART = 16;
 
-  /** Writes that wait for a majority. Beyond it a write gets "etcdserver: too many requests". */
+  /**
+   * Maximum size of the writes waiting for a quorum. Beyond this, writes fail with "etcdserver: too
+   * many requests".
+   */
   public static final long UNCOMMITTED_BYTES = 64L << 20;
 
   /** See {@link #UNCOMMITTED_BYTES}. */
   public static final int UNCOMMITTED_BYTES_HEAP_PART = 16;
 
   /**
-   * Minimum number of keys for a delete, a transaction or the end of a lease to run in the
-   * background. Smaller ones are left to the apply thread.
+   * Minimum number of keys for a delete, transaction or lease revocation to run in the background.
+   * Smaller ones run on the apply thread.
    */
   public static final int LARGE_DELETE_KEYS = 4_096;
 
   // DNS
 
-  /** Datagrams a second to one address. Of further queries, half are told to use TCP. */
+  /**
+   * Maximum UDP responses per second to one address. Half of the excess queries are redirected to
+   * TCP.
+   */
   public static final int DNS_RATE = 1_000;
 
-  /** TCP connections. A further one closes that which has been idle for longest. */
+  /**
+   * Maximum TCP connections. An additional one closes the connection that has been idle longest.
+   */
   public static final int DNS_CONNECTIONS = 128;
 
-  /** Addresses that get their own UDP socket, and file descriptor, on a wildcard listener. */
+  /**
+   * Maximum addresses that get their own UDP socket, and thus a file descriptor, on a wildcard
+   * listener.
+   */
   public static final int DNS_ADDRESSES = 64;
 
-  /** Time without a whole query after which a TCP connection closes. */
+  /** Time without a complete query after which a TCP connection is closed. */
   public static final int DNS_IDLE_SECONDS = 10;
 
-  /** A query. A larger one counts as malformed. */
+  /** Maximum query size. Larger queries are treated as malformed. */
   public static final int DNS_QUERY_BYTES = 2 << 10;
 
-  /** Instances of a service from which one response is made. Of more, a sample is taken. */
+  /** Maximum instances of a service considered for one response. Larger services are sampled. */
   public static final int DNS_INSTANCES = 10_000;
 
-  /** Services without an instance that keep their labels. */
+  /** Maximum services without instances that keep their labels. */
   public static final int DNS_ABSENT_SERVICES = 10_000;
 
-  /** Failed logins that get a line in the audit log within a minute. Further ones are counted. */
+  /** Maximum failed logins written to the audit log per minute. The rest are only counted. */
   public static final int AUDIT_FAILED_LOGINS = 60;
 
   private Limits() {}

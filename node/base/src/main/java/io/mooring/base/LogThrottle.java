@@ -2,7 +2,10 @@ package io.mooring.base;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Lets a recurring line into the log at once, and then at most once in an interval. Any thread. */
+/**
+ * Rate-limits a recurring log message: allows the first one immediately, and then at most one per
+ * interval. Thread-safe.
+ */
 public final class LogThrottle {
 
   private static final long NEVER = Long.MIN_VALUE;
@@ -15,9 +18,9 @@ public final class LogThrottle {
   }
 
   /**
-   * Returns whether the caller should log its line now; if so, a new interval begins.
+   * Returns whether the caller should log now, and if so starts a new interval.
    *
-   * @param nowNs the time of a monotonic clock, the same one in every call
+   * @param nowNs the current time, from the same monotonic clock on every call
    */
   public boolean tryAcquire(long nowNs) {
     long lastNs = loggedNs.get();
@@ -25,7 +28,7 @@ public final class LogThrottle {
     return due && loggedNs.compareAndSet(lastNs, nowNs);
   }
 
-  /** Lets the next line pass, because it has something new to say. */
+  /** Allows the next message immediately, for when there is something new to report. */
   public void reset() {
     loggedNs.set(NEVER);
   }

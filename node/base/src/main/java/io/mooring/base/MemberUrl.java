@@ -7,34 +7,34 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rules for the URLs at which a member is reached: {@code http} and {@code https} with a host and a
- * port, and {@code unix} and {@code unixs} with the path of a Unix socket. The letter {@code s}
- * stands for TLS in both.
+ * Parses and validates member URLs. The {@code http} and {@code https} schemes take a host and
+ * port, and {@code unix} and {@code unixs} take a Unix socket path. In both pairs, the trailing
+ * {@code s} means TLS.
  *
- * <p>As in etcd, everything behind the two slashes is the path of the socket: {@code
- * unix:///run/etcd.sock} is an absolute path, and {@code unix://etcd.sock:1} is a file in the
- * working directory.
+ * <p>As in etcd, everything after the two slashes is the socket path: {@code unix:///run/etcd.sock}
+ * is an absolute path, and {@code unix://etcd.sock:1} is a file in the working directory.
  *
- * <p>Read a URL with {@link #host} and {@link #port}. {@link URI} follows RFC 2396, and finds
- * neither in {@code http://kv_1:2379} or {@code http://kv.3rd:2379}, whose names resolvers accept.
+ * <p>Always use {@link #host} and {@link #port} rather than the {@link URI} getters. {@link URI}
+ * follows RFC 2396 and finds no host or port in {@code http://kv_1:2379} or {@code
+ * http://kv.3rd:2379}, although resolvers accept those names.
  */
 public final class MemberUrl {
 
   private static final Set<String> SCHEMES = Set.of("http", "https", "unix", "unixs");
   private static final int MAX_PORT = 65_535;
 
-  /** An authority that {@link URI} has not split: user, name, port. */
+  /** Matches {@code [user@]host[:port]} in an authority that {@link URI} could not split. */
   private static final Pattern AUTHORITY =
       Pattern.compile("(?:[^@]*@)?([\\w.-]+)(?::(\\d{1,9})?)?");
 
   private MemberUrl() {}
 
-  /** Whether connections to a URL use TLS. */
+  /** Returns whether connections to the URL use TLS. */
   public static boolean isSecure(URI url) {
     return "https".equals(url.getScheme()) || "unixs".equals(url.getScheme());
   }
 
-  /** Returns the path of a Unix socket; null for a URL with a host and a port. */
+  /** Returns the Unix socket path, or null if this is not a Unix socket URL. */
   public static @Nullable String socketPath(URI url) {
     String scheme = String.valueOf(url.getScheme());
     if (!scheme.equals("unix") && !scheme.equals("unixs")) {
@@ -44,7 +44,10 @@ public final class MemberUrl {
     return authority + (url.getPath() == null ? "" : url.getPath());
   }
 
-  /** Returns the host, an IPv6 address without its brackets; empty when the URL has none. */
+  /**
+   * Returns the host, without brackets if it is an IPv6 address, or an empty string if there is
+   * none.
+   */
   public static String host(URI url) {
     String host = url.getHost();
     if (host != null) {
@@ -54,7 +57,7 @@ public final class MemberUrl {
     return authority.matches() ? authority.group(1) : "";
   }
 
-  /** Returns the port; -1 when the URL has none. */
+  /** Returns the port, or -1 if there is none. */
   public static int port(URI url) {
     if (url.getHost() != null) {
       return url.getPort();
@@ -65,7 +68,7 @@ public final class MemberUrl {
         : -1;
   }
 
-  /** Whether the host is an IP address, as opposed to a name. */
+  /** Returns whether the host is an IP address rather than a name. */
   public static boolean hasIpAddress(URI url) {
     // URI reports a host of digits and dots only when it is an IPv4 address.
     String host = url.getHost();
@@ -76,7 +79,7 @@ public final class MemberUrl {
     return AUTHORITY.matcher(url.getRawAuthority() == null ? "" : url.getRawAuthority());
   }
 
-  /** Returns the rule that a URL breaks, or null when a member can listen there. */
+  /** Returns why the URL is invalid, or null if a member can listen on it. */
   public static @Nullable String fault(URI url) {
     if (!SCHEMES.contains(String.valueOf(url.getScheme()))) {
       return "must be a list of URLs like http://127.0.0.1:2379";
@@ -97,7 +100,10 @@ public final class MemberUrl {
         : null;
   }
 
-  /** Whether another process can connect to a URL: unlike a listener, it needs a definite port. */
+  /**
+   * Returns whether another process can connect to the URL. Unlike a listen URL, it must not use
+   * port 0.
+   */
   public static boolean isReachable(URI url) {
     return fault(url) == null && (socketPath(url) != null || port(url) > 0);
   }

@@ -5,16 +5,19 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the heap that a member holds for one purpose, and decides whether more fits. Its
- * <i>capacity</i> is its guaranteed part and what the {@link MemoryLedger} can lend at the moment,
- * up to its limit. Any thread; nothing waits.
+ * Tracks the heap that a member uses for one purpose, and decides whether more may be used. An
+ * account's <i>capacity</i> is its guaranteed minimum plus whatever the {@link MemoryLedger} can
+ * currently lend, up to its limit. Thread-safe and non-blocking.
  */
 public final class MemoryAccount {
 
-  /** A {@link #subaccount} passes on whole steps, so small amounts touch no shared counter. */
+  /**
+   * A {@link #subaccount} charges its parent in multiples of this size, so small amounts don't
+   * touch the shared counter.
+   */
   private static final long STEP_BYTES = 64 << 10;
 
-  /** Beyond this fraction of its capacity an account has nothing to spare. */
+  /** The fraction of the capacity above which {@link #canSpare} returns false. */
   private static final double SPARE_FRACTION = 0.5;
 
   private final long guaranteedBytes;
@@ -26,7 +29,7 @@ public final class MemoryAccount {
   private final AtomicLong shortages = new AtomicLong();
   private volatile @Nullable LongConsumer evictTo;
 
-  /** Creates an account of a fixed size outside any ledger, for a component that runs alone. */
+  /** Creates a fixed-size account that belongs to no ledger, for a standalone component. */
   public MemoryAccount(long limitBytes) {
     this(limitBytes, limitBytes, null, null);
   }
@@ -47,8 +50,8 @@ public final class MemoryAccount {
   }
 
   /**
-   * Opens an account within this one, with a limit of its own, such as that of one queue. An
-   * account that has subaccounts is used only through them.
+   * Creates a child account with its own limit, for example for one queue. An account that has
+   * subaccounts must be used only through them.
    */
   public MemoryAccount subaccount(long maxBytes) {
     return new MemoryAccount(maxBytes, maxBytes, null, this);
@@ -56,16 +59,17 @@ public final class MemoryAccount {
 
   // Acquiring and releasing.
 
-  /** Counts bytes if they fit; otherwise it counts a refusal. */
+  /** Acquires the bytes if they fit. Otherwise, counts a rejection and returns false. */
   public boolean tryAcquire(long bytes) {
     return tryAcquire(bytes, 1);
   }
 
   /**
-   * Counts bytes if they fit into a fraction of the capacity, which leaves the rest to others.
+   * Acquires the bytes if the total stays within a fraction of the capacity, leaving the rest for
+   * other callers.
    *
-   * <p>It compares before it adds: bytes that are refused must not count even for a moment, in
-   * which a smaller request that fits could be refused too.
+   * <p>The check precedes the update. If rejected bytes were counted even briefly, a concurrent
+   * smaller request that fits could be rejected too.
    */
   public boolean tryAcquire(long bytes, double fraction) {
     long before;
@@ -77,10 +81,11 @@ public final class MemoryAccount {
       }
     } while (!usedBytes.compareAndSet(before, before + bytes));
     long stepBytes = steps(before + bytes) - steps(before);
-    // Another account may have borrowed the same bytes meanwhile. Then at least one sees both.
+    // Another account may have borrowed the same bytes concurrently. If so, at least one of the two
+    // sees both updates here.
     boolean overdrawn = !holds(before + bytes, 1);
     if (parent != null && stepBytes > 0 && !parent.tryAcquire(stepBytes)) {
-      parent.add(stepBytes); // undone together with the rest
+      parent.add(stepBytes); // rolled back below with the rest
       overdrawn = true;
     }
     if (overdrawn) {
@@ -91,8 +96,8 @@ public final class MemoryAccount {
   }
 
   /**
-   * Like {@link #tryAcquire}, but an empty account takes any size. For queues that must make
-   * progress, and whose elements are bounded otherwise.
+   * Like {@link #tryAcquire}, but an empty account accepts any size. For queues that must make
+   * progress and whose element size is bounded elsewhere.
    */
   public boolean tryAcquireOrFirst(long bytes) {
     if (usedBytes.get() == 0 && usedBytes.compareAndSet(0, bytes)) {
@@ -102,17 +107,17 @@ public final class MemoryAccount {
     return tryAcquire(bytes);
   }
 
-  /** Counts bytes that cannot be refused, and returns what the account holds with them. */
+  /** Acquires the bytes unconditionally, and returns the new usage. */
   public long acquire(long bytes) {
     return add(bytes);
   }
 
-  /** Sets what the account holds, for its only user. */
+  /** Sets the usage. Only for accounts with a single user. */
   public void resize(long bytes) {
     add(bytes - usedBytes.get());
   }
 
-  /** Returns bytes that were acquired. */
+  /** Releases previously acquired bytes. */
   public void release(long bytes) {
     long leftBytes = add(-bytes);
     Check.that(leftBytes >= 0, "memory was released twice", leftBytes);
@@ -134,26 +139,35 @@ public final class MemoryAccount {
     return bytes - bytes % STEP_BYTES;
   }
 
-  // Asking.
+  // Queries.
 
-  /** Returns whether more bytes fit, for a caller that waits otherwise. It counts nothing. */
+  /**
+   * Returns whether the bytes would fit, without acquiring them. For callers that wait if they
+   * don't.
+   */
   public boolean requestCapacity(long bytes) {
     long heldBytes = usedBytes.get();
     return claim(heldBytes + bytes, 1)
         && (parent == null || parent.requestCapacity(heldBytes % STEP_BYTES + bytes));
   }
 
-  /** Returns whether bytes fit easily, for what only makes the member faster. */
+  /**
+   * Returns whether the bytes fit with plenty to spare. For optional uses that only improve
+   * performance.
+   */
   public boolean canSpare(long bytes) {
     return holds(usedBytes.get() + bytes, SPARE_FRACTION);
   }
 
-  /** Returns whether the account has used more than a fraction of its capacity. */
+  /** Returns whether the usage exceeds a fraction of the capacity. */
   public boolean exceeds(double fraction) {
     return !claim(usedBytes.get(), fraction);
   }
 
-  /** Finds capacity for a total, in the caches if need be, or else reports the shortage. */
+  /**
+   * Returns whether {@code totalBytes} fits, shrinking caches if necessary. Reports a shortage if
+   * it does not.
+   */
   private boolean claim(long totalBytes, double fraction) {
     while (!holds(totalBytes, fraction)) {
       if (pool == null || totalBytes > fraction * maxCapacityBytes()) {
@@ -173,12 +187,12 @@ public final class MemoryAccount {
     return totalBytes <= fraction * guaranteedBytes || totalBytes <= fraction * capacityBytes();
   }
 
-  /** Returns what the account may hold in all, while the others hold what they do now. */
+  /** Returns the account's total capacity, given the other accounts' current usage. */
   public long capacityBytes() {
     return pool == null ? limitBytes : Math.min(limitBytes, guaranteedBytes + pool.creditBytes());
   }
 
-  /** Returns what the account may hold while no other borrows. */
+  /** Returns the capacity that the account would have if no other account borrowed. */
   public long maxCapacityBytes() {
     return pool == null
         ? limitBytes
@@ -189,17 +203,19 @@ public final class MemoryAccount {
     return usedBytes.get();
   }
 
-  /** Counts a request that was refused before it reached the account. */
+  /** Counts a request that was rejected before it reached this account. */
   public void countRefusal() {
     refusals.incrementAndGet();
   }
 
-  /** Returns how often bytes did not fit. */
+  /** Returns the number of rejected requests. */
   public long refusals() {
     return refusals.get();
   }
 
-  /** Returns a number that rises whenever a request lacks memory that this account holds. */
+  /**
+   * Returns a counter that increases whenever a request needs memory that this account is using.
+   */
   public long shortages() {
     return shortages.get();
   }
@@ -222,12 +238,18 @@ public final class MemoryAccount {
     shortages.incrementAndGet();
   }
 
-  /** Makes this the account of a cache, which evicts down to a given size when others need it. */
+  /**
+   * Marks this as a cache's account. When other accounts need memory, the callback must evict down
+   * to the given size.
+   */
   void onShrink(LongConsumer evictToBytes) {
     evictTo = evictToBytes;
   }
 
-  /** Returns half of what a cache has borrowed; false if there is nothing to return. */
+  /**
+   * Makes a cache give back half of its borrowed memory, or all of it if that is no more than its
+   * guaranteed minimum. Returns whether anything was freed.
+   */
   boolean shrink() {
     LongConsumer cache = evictTo;
     long borrowedBytes = borrowedBytes();

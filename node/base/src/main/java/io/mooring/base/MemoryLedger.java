@@ -8,57 +8,70 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Divides the heap of a member among the accounts of {@link MemoryUse}, so that their sum fits it
- * whatever clients do (J4).
+ * Divides a member's heap among the {@link MemoryUse} accounts, so that their total fits in the
+ * heap whatever clients do (J4).
  *
  * <pre>
- *   | set aside | guaranteed parts | the pool | 1/16 for the member's code and the collector |
+ *   | set aside | guaranteed minimums | pool | 1/16 for the member's code and the collector |
  * </pre>
  *
- * <p>What is set aside for the store, for a revision and for the catalogue enlarges the pool while
- * these are small. As they grow, the pool shrinks, and with it {@link #lastingCapacityBytes}. But
- * what clients have borrowed for long is never taken back: it is missing from the lender, which
- * learns that from {@link #lentBytes} and refuses what no longer fits.
+ * <p>The store, revision and catalog accounts are <i>lenders</i>: while they are small, their
+ * unused set-aside memory enlarges the pool. As they grow, the pool shrinks, and so does {@link
+ * #lastingCapacityBytes}. Memory that clients hold long-term is never reclaimed, however. The
+ * lender learns of the shortfall from {@link #lentBytes}, and rejects whatever no longer fits.
  *
- * <p>An account that needs more than its guaranteed part borrows from the pool, up to its limit.
- * When the pool is empty, the caches shrink. If that is not enough, the request is refused or
- * waits, and the accounts that have borrowed learn of the shortage and close their slow readers.
+ * <p>An account that needs more than its guaranteed minimum borrows from the pool, up to its limit.
+ * When the pool is empty, caches shrink first. If that is not enough, the request waits or is
+ * rejected, and the accounts that have borrowed are notified of the shortage and disconnect their
+ * slow readers.
  *
- * <p>The pool has no counter: what is left of it follows from the accounts. So accounts never
- * contend with each other, and one within its guaranteed part looks at no other. Any thread.
+ * <p>The pool has no counter; its free space is derived from the accounts. Accounts therefore never
+ * contend with each other, and one that is within its guaranteed minimum reads no other account.
+ * Thread-safe.
  */
 public final class MemoryLedger {
 
   private static final int UNASSIGNED_HEAP_PART = 16;
 
-  /** Only {@link Kind#ESSENTIAL} accounts get this last part of the pool. */
+  /** The last 1/16 of the pool is reserved for {@link Kind#ESSENTIAL} accounts. */
   private static final int ESSENTIAL_POOL_PART = 16;
 
-  /** A store above its limit still leaves a pool, or no client could delete from it. */
+  /**
+   * The minimum pool size, as a divisor of the heap. Without it, clients could not delete keys from
+   * a store that is over its limit.
+   */
   private static final int MIN_POOL_HEAP_PART = 32;
 
-  /** A lender keeps this part of its limit, into which it grows while caches shrink. */
+  /**
+   * A lender keeps this fraction (1/n) of its limit as headroom, so that it can grow while caches
+   * shrink.
+   */
   private static final int HEADROOM_PART = 16;
 
-  /** What is held for long takes at most this part of the heap. */
+  /** Long-lived client state may use at most this fraction (1/n) of the heap. */
   private static final int LASTING_HEAP_PART = 2;
 
   // Transient accounts keep min(heap / 16, pool / 4) of the pool.
   private static final int TRANSIENT_HEAP_PART = 16;
   private static final int TRANSIENT_POOL_PART = 4;
 
-  /** The largest holder leaves a seventh of what it has to the others; see {@code FairShares}. */
+  /**
+   * The largest holder must leave 1/7 of its usage free for other clients; see {@code FairShares}.
+   */
   private static final double WITH_HEADROOM = 8.0 / 7;
 
-  /** One client can always hold the smaller of the pool and this part of the heap. */
+  /**
+   * A single client can always use the whole pool or this fraction (1/n) of the heap, whichever is
+   * smaller.
+   */
   private static final int LONE_CLIENT_HEAP_PART = 4;
 
-  /** Outlasts a burst of writes, and the catching up after a restart. */
+  /** Long enough to outlast a write burst, or catching up after a restart. */
   private static final long BACKLOG_GRACE_NS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long NEVER = Long.MIN_VALUE;
 
-  /** An account that is set aside, and lends what it does not use. */
+  /** A set-aside account that lends its unused memory to the pool. */
   private record Lender(MemoryUse use, LongSupplier usedBytes) {}
 
   private final long heapBytes;
@@ -69,10 +82,10 @@ public final class MemoryLedger {
   private final long lastingGuaranteedBytes;
   private volatile List<Lender> lenders = List.of();
 
-  /** What clients cannot borrow of a revision's memory. */
+  /** The part of the revision account that clients can never borrow. */
   private volatile long minRevisionBytes = Long.MAX_VALUE;
 
-  /** What clients hold for long, with their headroom. Their capacity does not fall below it. */
+  /** The clients' long-lived memory plus their headroom. Their capacity never drops below this. */
   private volatile long promisedBytes;
 
   private volatile boolean lendsMore = true;
@@ -86,7 +99,7 @@ public final class MemoryLedger {
   /**
    * Creates a ledger.
    *
-   * @param limitBytes the limits that follow from the member's settings, instead of the defaults
+   * @param limitBytes limits derived from the member's settings, which override the defaults
    */
   public MemoryLedger(long heapBytes, Map<MemoryUse, Long> limitBytes) {
     this.heapBytes = heapBytes;
@@ -117,26 +130,26 @@ public final class MemoryLedger {
     return accounts.get(uses.indexOf(use));
   }
 
-  /** Returns the size of the pool while all that is set aside is in use. */
+  /** Returns the pool size when all set-aside memory is in use. */
   public long poolBytes() {
     return poolBytes;
   }
 
-  /** Returns how much more the member's settings may set aside. */
+  /** Returns how much additional memory the member's settings may set aside. */
   public long spareBytes() {
     return poolBytes - heapBytes / MIN_POOL_HEAP_PART;
   }
 
-  /** Returns what all accounts may hold together. */
+  /** Returns the maximum combined usage of all accounts. */
   public long totalBytes() {
     return guaranteedBytes() + poolBytes;
   }
 
   /**
-   * Lends the idle part of an account that is set aside. Called while the member starts.
+   * Lends the unused part of a set-aside account to the pool. Called during startup.
    *
-   * @param usedBytes measures what the account needs, which may exceed its limit; it is cheap, and
-   *     runs on any thread
+   * @param usedBytes measures the account's demand, which may exceed its limit; must be cheap and
+   *     thread-safe
    */
   public void lendIdle(MemoryUse use, LongSupplier usedBytes) {
     Check.that(use.kind() == Kind.SET_ASIDE, "only what is set aside is measured");
@@ -144,17 +157,18 @@ public final class MemoryLedger {
   }
 
   /**
-   * Lends the memory of a revision. Called while the member starts.
+   * Lends the unused part of the revision account to the pool. Called during startup.
    *
-   * @param neededBytes measures what the largest possible revision takes, as for {@link #lendIdle}
-   * @param minBytes stays with the revision however much clients hold
+   * @param neededBytes measures the memory needed by the largest possible revision; see {@link
+   *     #lendIdle}
+   * @param minBytes the amount that is never lent, however much clients use
    */
   public void lendRevision(LongSupplier neededBytes, long minBytes) {
     lendIdle(MemoryUse.REVISION, neededBytes);
     minRevisionBytes = minBytes;
   }
 
-  /** Returns what an account holds. One that is set aside and not measured counts as full. */
+  /** Returns an account's usage. A set-aside account that is not measured is considered full. */
   public long usedBytes(MemoryUse use) {
     for (Lender lender : lenders) {
       if (lender.use == use) {
@@ -164,18 +178,22 @@ public final class MemoryLedger {
     return use.kind() == Kind.SET_ASIDE ? account(use).limitBytes() : account(use).usedBytes();
   }
 
-  /** Returns what the essential and the lasting accounts may hold together at the moment. */
+  /** Returns the current combined capacity of the essential and lasting accounts. */
   public long lastingCapacityBytes() {
     long bytes = poolWithIdleBytes();
     long transientBytes = Math.min(heapBytes / TRANSIENT_HEAP_PART, bytes / TRANSIENT_POOL_PART);
     long availableBytes = lendsMore ? bytes - transientBytes : 0;
-    // Even beside a large store, one client gets the pool, and the others their headroom.
+    // Even with a large store, a single client can use the whole pool and still leave headroom for
+    // the others.
     long loneBytes = Math.min(Math.min(bytes, poolBytes), heapBytes / LONE_CLIENT_HEAP_PART);
     long minBytes = Math.max(promisedBytes, (long) (WITH_HEADROOM * loneBytes));
     return Math.min(Math.max(availableBytes, minBytes), maxLastingBytes());
   }
 
-  /** What is held for long must still fit when the catalogue, which cannot refuse, is full. */
+  /**
+   * Caps long-lived memory so that it still fits when the catalog is full, because the catalog
+   * cannot reject updates.
+   */
   private long maxLastingBytes() {
     long bytes = poolBytes + lastingGuaranteedBytes;
     bytes += Math.max(0, account(MemoryUse.REVISION).limitBytes() - minRevisionBytes);
@@ -185,7 +203,7 @@ public final class MemoryLedger {
     return Math.min(bytes, heapBytes / LASTING_HEAP_PART);
   }
 
-  /** Returns how much of the limit of a lender is missing, because clients hold it for long. */
+  /** Returns how much of a lender's limit is unavailable because clients hold it long-term. */
   public long lentBytes(MemoryUse use) {
     long othersBytes = poolBytes;
     for (Lender lender : lenders) {
@@ -194,13 +212,16 @@ public final class MemoryLedger {
     return Math.max(0, minPoolBytes() - othersBytes);
   }
 
-  /** Returns the pool that covers what clients hold for long, and leaves some for the rest. */
+  /**
+   * Returns the smallest pool that covers the clients' long-lived memory and leaves some for other
+   * uses.
+   */
   private long minPoolBytes() {
     long heldBytes = Math.max(promisedBytes, lastingBytes());
     return Math.max(0, heldBytes - lastingGuaranteedBytes) + heapBytes / MIN_POOL_HEAP_PART;
   }
 
-  /** Returns what the essential and the lasting accounts hold. */
+  /** Returns the combined usage of the essential and lasting accounts. */
   public long lastingBytes() {
     long bytes = 0;
     for (int i = 0; i < lastingAccounts.size(); i++) {
@@ -210,12 +231,14 @@ public final class MemoryLedger {
   }
 
   /**
-   * Follows the lenders, several times a second: renews the promise to the clients, and takes
-   * memory back from caches and slow readers if the pool has shrunk below its loans. One thread.
+   * Adjusts to the lenders' current usage. Updates {@link #promisedBytes} and, if the pool has
+   * shrunk below the total borrowed from it, reclaims memory from caches and slow readers. Called
+   * several times per second, from a single thread.
    *
-   * @param followsLog false while the member knows of many committed writes that it lacks. After a
-   *     while it lends no more, since its store may need the memory when it catches up. The lack of
-   *     a leader does not count: the survivor of an outage gets the clients of all members
+   * @param followsLog false while the member has a large backlog of committed writes. After a grace
+   *     period the ledger stops lending more, because the store may need the memory as it catches
+   *     up. Having no leader does not count, because the survivor of an outage receives the clients
+   *     of all members
    */
   public void reclaim(boolean followsLog, long nowNs) {
     if (followsLog || followedNs == NEVER) {
@@ -235,7 +258,10 @@ public final class MemoryLedger {
     return accounts.stream().mapToLong(MemoryAccount::borrowedBytes).sum();
   }
 
-  /** Returns the pool, with what clients have borrowed even of the memory that a revision needs. */
+  /**
+   * Returns the pool size, including memory that clients have borrowed from the revision account
+   * even though a revision needs it.
+   */
   private long currentPoolBytes() {
     long bytes = poolWithIdleBytes();
     long missingBytes = minPoolBytes() - bytes;
@@ -253,7 +279,9 @@ public final class MemoryLedger {
     return Math.max(bytes, heapBytes / MIN_POOL_HEAP_PART);
   }
 
-  /** Returns what a lender adds to the pool; less than 0 if it is above its limit. */
+  /**
+   * Returns a lender's contribution to the pool, which is negative if the lender is over its limit.
+   */
   private long idleBytes(Lender lender) {
     long limitBytes = account(lender.use).limitBytes();
     long unusedBytes = limitBytes - lender.usedBytes.getAsLong();
@@ -276,7 +304,7 @@ public final class MemoryLedger {
     }
   }
 
-  /** The pool as one account sees it. */
+  /** One account's view of the pool. */
   final class Pool {
 
     private final MemoryUse borrower;
@@ -285,7 +313,9 @@ public final class MemoryLedger {
       this.borrower = borrower;
     }
 
-    /** Returns what the account may borrow in all, beside what the others have borrowed. */
+    /**
+     * Returns the total that the account may borrow, given what the other accounts have borrowed.
+     */
     long creditBytes() {
       long othersBytes = 0;
       for (int i = 0; i < uses.size(); i++) {
@@ -294,7 +324,7 @@ public final class MemoryLedger {
       return Math.max(0, maxCreditBytes() - othersBytes);
     }
 
-    /** Returns what the account may borrow while no other does. */
+    /** Returns the total that the account could borrow if no other account did. */
     long maxCreditBytes() {
       long bytes = currentPoolBytes();
       return switch (borrower.kind()) {
@@ -304,12 +334,12 @@ public final class MemoryLedger {
       };
     }
 
-    /** Shrinks the caches that have borrowed; returns whether that has freed anything. */
+    /** Shrinks the caches that have borrowed memory, and returns whether anything was freed. */
     boolean shrinkCaches() {
       return MemoryLedger.this.shrinkCaches();
     }
 
-    /** Tells the accounts that have borrowed that another needs the memory. */
+    /** Notifies the accounts that have borrowed memory that another account needs it. */
     void reportShortage() {
       MemoryLedger.this.reportShortage();
     }

@@ -3,131 +3,136 @@ package io.mooring.base;
 import java.util.Locale;
 
 /**
- * The accounts of the {@link MemoryLedger}: all for which a member uses its heap. Whatever a client
- * can make a member hold belongs to a row of this table.
+ * The accounts in the {@link MemoryLedger}, one for each use of a member's heap. All memory that a
+ * client can make a member use must be charged to one of them.
  *
- * <p>docs/internals/memory.md shows the table, and docs/reference/sizing.md what follows from it. A
- * test compares them with it.
+ * <p>docs/internals/memory.md shows this table, and docs/reference/sizing.md the resulting sizes. A
+ * test checks both against this enum.
  */
 public enum MemoryUse {
 
   /**
-   * The changes of one revision. A follower cannot refuse a delete that is committed. Leases, users
-   * and roles borrow from this account; see {@code TableLimits}.
+   * The changes in one revision. Set aside because a follower cannot reject a committed delete.
+   * Leases, users and roles borrow from this account; see {@code TableLimits}.
    */
   REVISION(Kind.SET_ASIDE, 0, 3, 0),
 
-  /** Rows that the engine has not written yet; or all data, if it keeps them on the heap. */
+  /** Rows that the engine has not written yet, or all data if the engine stores it on the heap. */
   STORE(Kind.SET_ASIDE, 0, 8, 64),
 
-  /** What the engine caches on the heap. */
+  /** The engine's on-heap caches. */
   STORE_CACHE(Kind.SET_ASIDE, 0, 32, 0),
 
-  /** Entries of the log that wait for a majority, or to be applied. */
+  /** Raft log entries waiting to be committed or applied. */
   LOG(Kind.SET_ASIDE, 0, 8, 256),
 
-  /** The catalogue of services, which follows the store. */
+  /** The service catalog, which mirrors the store. */
   CATALOGUE(Kind.SET_ASIDE, 0, 8, 0),
 
-  /** Connections of clients. */
+  /** Client connections. */
   CONNECTIONS(Kind.ESSENTIAL, 512, 2, 0),
 
-  /** Open calls over HTTP/2. */
+  /** Open HTTP/2 calls. */
   CALLS(Kind.ESSENTIAL, 512, 2, 0),
 
-  /** Watchers with their keys. */
+  /** Watchers and their keys. */
   WATCHERS(Kind.LASTING, 1024, 2, 0),
 
-  /** Consul's blocking queries, with their filters and the results that they compare. */
+  /** Consul blocking queries, including their filters and the results that they compare against. */
   WAITING_QUERIES(Kind.LASTING, 1024, 2, 0),
 
   /** Simple tokens, or the cache of verified JWTs. */
   TOKENS(Kind.LASTING, 512, 16, 0),
 
-  /** The index of instances by their nodes, which the size of the catalogue bounds. */
+  /** The index of instances by node, which is bounded by the catalog's size. */
   NODE_INDEX(Kind.LASTING, 1024, 8, 0),
 
   /**
-   * Request messages above 16 KiB, as they are received and as they are parsed. The limit admits
-   * less than {@link Limits#UNCOMMITTED_BYTES}, so large writes wait instead of being refused.
+   * Request messages over 16 KiB, in both raw and parsed form. The limit admits less than {@link
+   * Limits#UNCOMMITTED_BYTES}, so large writes wait instead of being rejected.
    */
   LARGE_REQUESTS(Kind.TRANSIENT, 1024, 12, 96),
 
-  /** What clients may send of large requests that wait for memory. */
+  /** The data that clients may send for large requests that are still waiting for memory. */
   WAITING_REQUESTS(Kind.TRANSIENT, 1024, 16, 0),
 
-  /** Requests to the JSON gateway, as text and as encoded messages. */
+  /** JSON gateway requests, both as text and as encoded messages. */
   GATEWAY_REQUESTS(Kind.TRANSIENT, 1024, 4, 0),
 
-  /** Decoded requests of etcd's API, with their messages unless another account has those. */
+  /**
+   * Decoded etcd API requests, including their raw messages unless those are charged to another
+   * account.
+   */
   DECODED_REQUESTS(Kind.TRANSIENT, 1024, 8, 0),
 
-  /** Logins that wait for a hash. */
+  /** Logins waiting for a password hash. */
   WAITING_LOGINS(Kind.TRANSIENT, 2048, 16, 0),
 
-  /** Logins with a right password that wait for the signature of their token. */
+  /** Successful logins waiting for their token to be signed. */
   WAITING_SIGNATURES(Kind.TRANSIENT, 2048, 16, 0),
 
-  /** Reads that wait for a disk. */
+  /** Reads waiting for the disk. */
   WAITING_READS(Kind.TRANSIENT, 1024, 8, 0),
 
-  /** Transactions of many operations that wait for their outcome, as they are parsed. */
+  /** Transactions with many operations, in parsed form, while they wait for their result. */
   TRANSACTIONS(Kind.TRANSIENT, 1024, 8, 0),
 
-  /** Writes, and messages of other members, that wait for the raft loop. */
+  /** Writes and peer messages queued for the Raft event loop. */
   RAFT_INBOX(Kind.TRANSIENT, 256, 4, 192),
 
-  /** Replies of etcd's API that are being built or sent. */
+  /** etcd API responses that are being built or sent. */
   REPLIES(Kind.TRANSIENT, 256, 4, 0),
 
-  /** Events that wait for the watch hubs and for the catalogue. */
+  /** Events queued for the watch hubs and the catalog. */
   EVENTS(Kind.TRANSIENT, 512, 4, 0),
 
-  /** Watch responses that wait for their clients. */
+  /** Watch responses queued for clients. */
   WATCH_RESPONSES(Kind.TRANSIENT, 512, 4, 0),
 
-  /** Requests of the registry's APIs and the console that hold little, such as registrations. */
+  /** Small registry API and console requests, such as registrations. */
   SMALL_HTTP(Kind.TRANSIENT, 256, 32, 0),
 
-  /** The larger bodies and replies of those APIs. */
+  /** Larger request bodies and responses for the registry APIs and the console. */
   LARGE_HTTP(Kind.TRANSIENT, 256, 4, 0),
 
-  /** Encoded lists of those APIs. */
+  /** Cached, encoded lists for the registry APIs and the console. */
   HTTP_CACHE(Kind.TRANSIENT, 512, 8, 0),
 
-  /** Connections of DNS over TCP, which close when they are idle. */
+  /** DNS connections over TCP, which are closed when idle. */
   DNS_CONNECTIONS(Kind.TRANSIENT, 1024, 16, 16),
 
-  /** Encoded answers of DNS. */
+  /** Cached, encoded DNS responses. */
   DNS_CACHE(Kind.TRANSIENT, 1024, 32, 32),
 
-  /** What backups and hashes sort. */
+  /** Sort buffers for backups and hashes. */
   STORE_SCANS(Kind.TRANSIENT, 1024, 8, 128),
 
-  /** Records of outgoing snapshots that are read and not sent yet. */
+  /** Records of outgoing Raft snapshots that have been read but not yet sent. */
   SNAPSHOT_READ_AHEAD(Kind.TRANSIENT, 1024, 64, 64),
 
-  /** Writes that are applied beside a large delete. */
+  /** Writes applied while a large delete is running. */
   DELETE_PREVIEW(Kind.TRANSIENT, 1024, 16, 256),
 
   /** Previous values that the apply thread collects for watchers. */
   PREVIOUS_VALUES(Kind.TRANSIENT, 1024, 32, 16),
 
-  /** Lines that wait for the disk of the audit log. */
+  /** Audit log entries waiting to be written to disk. */
   AUDIT(Kind.TRANSIENT, 512, 8, 4);
 
   /** How an account gets its memory. */
   public enum Kind {
-    /** It gets its limit whenever it needs it, since the member cannot refuse what it holds. */
+    /** Can always use its full limit, because the member cannot reject what it holds. */
     SET_ASIDE,
 
-    /** It may borrow all of the pool, so that clients reach a member that is short of memory. */
+    /**
+     * May borrow the entire pool, so that clients can still reach a member that is low on memory.
+     */
     ESSENTIAL,
 
-    /** It borrows from the pool, for as long as a client likes. */
+    /** Borrows from the pool, and may keep the memory for as long as a client wants. */
     LASTING,
 
-    /** It returns its memory within seconds, if need be by closing slow readers. */
+    /** Returns its memory within seconds, by disconnecting slow readers if necessary. */
     TRANSIENT
   }
 
@@ -137,10 +142,11 @@ public enum MemoryUse {
   private final int limitMebibytes;
 
   /**
-   * A row of the table. A part is a divisor of the heap.
+   * Defines an account. Each heap part is a divisor of the heap size.
    *
-   * @param guaranteedHeapPart what it has without borrowing; 0 if all of it is set aside
-   * @param limitMebibytes lowers the limit in a large heap; 0 for no such bound
+   * @param guaranteedHeapPart the minimum available without borrowing; 0 if the whole limit is set
+   *     aside
+   * @param limitMebibytes an absolute cap on the limit, for large heaps; 0 for none
    */
   MemoryUse(Kind kind, int guaranteedHeapPart, int limitHeapPart, int limitMebibytes) {
     this.kind = kind;
@@ -153,7 +159,7 @@ public enum MemoryUse {
     return kind;
   }
 
-  /** Returns the most that the account may hold, unless the member's settings say otherwise. */
+  /** Returns the account's default limit, which the member's settings may override. */
   public long limitBytes(long heapBytes) {
     long partBytes = heapBytes / limitHeapPart;
     return limitMebibytes == 0 ? partBytes : Math.min(partBytes, (long) limitMebibytes << 20);
@@ -165,17 +171,17 @@ public enum MemoryUse {
         : Math.min(limitBytes, heapBytes / guaranteedHeapPart);
   }
 
-  /** Returns the name of the account in metrics and in the manual. */
+  /** Returns the account's name in metrics and in the manual. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** Returns the default limit in the words of the manual. */
+  /** Formats the default limit as it appears in the manual. */
   public String describeLimit() {
     return (limitMebibytes == 0 ? "" : limitMebibytes + " MiB, ") + "1/" + limitHeapPart;
   }
 
-  /** Returns the guaranteed part in the words of the manual. */
+  /** Formats the guaranteed minimum as it appears in the manual. */
   public String describeGuarantee() {
     return kind == Kind.SET_ASIDE ? "all" : "1/" + guaranteedHeapPart;
   }

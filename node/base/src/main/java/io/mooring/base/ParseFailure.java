@@ -27,7 +27,7 @@ public final class ParseFailure {
 
   private static final int MAX_CAUSES = 8;
 
-  /** A phrase for the parser messages that contain a marker. */
+  /** The phrase to report for parser messages that contain {@code marker}. */
   private record Kind(String marker, String phrase) {}
 
   private static final List<Kind> JSON =

@@ -1,16 +1,16 @@
 package io.mooring.base;
 
-/** The start of a member has failed. The program prints the message and ends with exit code 1. */
+/** Thrown when a member fails to start. The server prints the message and exits with code 1. */
 public class StartException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  /** The message is one line, and names the setting, file or address that is the reason. */
+  /** The message must be a single line that names the setting, file or address at fault. */
   public StartException(String message) {
     super(message, null, false, false);
   }
 
-  /** For a reason whose stack trace a program may want to show. */
+  /** Includes a cause whose stack trace the application may want to show. */
   public StartException(String message, Throwable cause) {
     super(message, cause, false, false);
   }

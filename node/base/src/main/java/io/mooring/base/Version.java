@@ -5,16 +5,18 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Properties;
 
-/** The version of Mooring, and the version of etcd that clients see. */
+/** Mooring's version, and the etcd version reported to clients. */
 public final class Version {
 
-  /** The etcd release with the same API. It has only digits and dots, since clients parse it. */
+  /**
+   * The etcd release with the same API. It must contain only digits and dots, because clients parse
+   * it.
+   */
   public static final String ETCD = "3.7.1";
 
-  /** The cluster version: the minor release of etcd. */
+  /** The cluster version, which is etcd's minor release. */
   public static final String ETCD_CLUSTER = "3.7.0";
 
-  /** The release of Mooring. */
   public static final String MOORING = load();
 
   /** The previous release, which is the oldest that can share a cluster with this one. */

@@ -10,15 +10,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An append-only buffer that encodes protobuf messages for the wire. It grows by whole chunks, so
- * growing copies nothing, and no array is larger than {@link #CHUNK_BYTES} unless a single value
- * is. A buffer for a large reply may take its further chunks from a {@link ChunkPool}.
+ * An append-only buffer for encoding protobuf messages. It grows by adding chunks, so growth never
+ * copies data, and no array exceeds {@link #CHUNK_BYTES} unless a single value does. A buffer for a
+ * large response may take its additional chunks from a {@link ChunkPool}.
  *
- * <p>Confined to one thread at a time: a thread that hands the buffer over must not write any more.
+ * <p>Confined to one thread at a time: a thread must not write to the buffer after handing it off.
  */
 public final class WireBuffer {
 
-  /** Size of the chunks of a large buffer. */
+  /** The chunk size for large buffers. */
   public static final int CHUNK_BYTES = 64 << 10;
 
   private static final int VARINT = 0;
@@ -40,10 +40,13 @@ public final class WireBuffer {
   /** Bytes written to the current chunk, of either kind. */
   private int used;
 
-  /** All chunks from the pool. */
+  /** All chunks borrowed from the pool. */
   private List<ByteBuffer> borrowed = List.of();
 
-  /** Creates a buffer. An estimate of the final size avoids a second chunk; it may be wrong. */
+  /**
+   * Creates a buffer. A good estimate of the final size avoids a second chunk, but any estimate
+   * works.
+   */
   public WireBuffer(int firstChunkBytes) {
     this(firstChunkBytes, null);
   }
@@ -51,8 +54,8 @@ public final class WireBuffer {
   /**
    * Creates a buffer.
    *
-   * @param pool has the chunks after the first; null for the heap. The owner calls {@link #recycle}
-   *     or {@link #forget} in the end
+   * @param pool supplies the chunks after the first, or null to use the heap. With a pool, the
+   *     owner must eventually call {@link #recycle} or {@link #forget}
    */
   public WireBuffer(int firstChunkBytes, @Nullable ChunkPool pool) {
     this.pool = pool;
@@ -64,7 +67,7 @@ public final class WireBuffer {
     return fullBytes + used;
   }
 
-  /** Adds a varint field; zero is left out, as proto3 does. */
+  /** Appends a varint field. Zero is omitted, as in proto3. */
   public void int64Field(int number, long value) {
     if (value != 0) {
       varint((long) number << 3 | VARINT);
@@ -72,7 +75,7 @@ public final class WireBuffer {
     }
   }
 
-  /** Adds a bool field; false is left out. */
+  /** Appends a bool field. False is omitted. */
   public void boolField(int number, boolean value) {
     int64Field(number, value ? 1 : 0);
   }
@@ -88,7 +91,7 @@ public final class WireBuffer {
     int length = source.remaining();
     ByteBuffer to = lent;
     if (to != null && CHUNK_BYTES - used - 2 * MAX_VARINT_BYTES >= length) {
-      // Nearly every key-value of a large list takes this path, which checks the room only once.
+      // Fast path for nearly every key-value in a large list, with a single capacity check.
       int at = putVarint(to, putVarint(to, used, (long) number << 3 | LENGTH_DELIMITED), length);
       to.put(at, source, source.position(), length);
       used = at + length;
@@ -126,9 +129,9 @@ public final class WireBuffer {
   }
 
   /**
-   * Writes an unsigned varint into an array that has room for it.
+   * Writes an unsigned varint to an array, which must have room for it.
    *
-   * @return index after its last byte
+   * @return the index after the last byte written
    */
   public static int putVarint(byte[] to, int from, long value) {
     int at = from;
@@ -206,7 +209,7 @@ public final class WireBuffer {
     other.borrowed = List.of();
   }
 
-  /** Returns the chunks in order, without copying them; nothing may be added afterwards. */
+  /** Returns the chunks in order, without copying. Nothing may be appended afterward. */
   public List<ByteBuffer> chunks() {
     List<ByteBuffer> all = new ArrayList<>(full.size() + 1);
     for (ByteBuffer done : full) {
@@ -218,7 +221,10 @@ public final class WireBuffer {
     return all;
   }
 
-  /** Returns the array that begins with all the bytes, or null if they are in several chunks. */
+  /**
+   * Returns the backing array if all the bytes are at the start of a single heap chunk, otherwise
+   * null.
+   */
   public byte @Nullable [] onlyChunk() {
     return fullBytes == 0 && lent == null ? chunk : null;
   }
@@ -240,17 +246,20 @@ public final class WireBuffer {
     return (63 - Long.numberOfLeadingZeros(value | 1)) / 7 + 1;
   }
 
-  /** Returns the encoded size of a varint field with a number below 16; 0 when the value is 0. */
+  /**
+   * Returns the encoded size of a varint field whose field number is below 16, or 0 if the value is
+   * 0.
+   */
   public static int int64FieldSize(long value) {
     return value == 0 ? 0 : 1 + varintSize(value);
   }
 
-  /** Whether the buffer has chunks of a pool. */
+  /** Returns whether the buffer holds any pooled chunks. */
   public boolean hasBorrowed() {
     return !borrowed.isEmpty();
   }
 
-  /** Returns the chunks to their pool, which lends them again. The bytes are lost. */
+  /** Returns the borrowed chunks to the pool for reuse. The buffer's contents become invalid. */
   public void recycle() {
     if (pool != null) {
       borrowed.forEach(pool::giveBack);
@@ -259,8 +268,8 @@ public final class WireBuffer {
   }
 
   /**
-   * Leaves the chunks to the garbage collector, because a connection may still read them. No effect
-   * after {@link #recycle}.
+   * Abandons the borrowed chunks to the garbage collector, for when a connection may still be
+   * reading them. Has no effect after {@link #recycle}.
    */
   public void forget() {
     if (pool != null) {
@@ -269,7 +278,7 @@ public final class WireBuffer {
     }
   }
 
-  /** Makes room for bytes that belong together, in this chunk or a new one. */
+  /** Ensures {@code byteCount} contiguous bytes of space, starting a new chunk if necessary. */
   private void ensure(int byteCount) {
     if (room() >= byteCount) {
       return;
@@ -277,7 +286,8 @@ public final class WireBuffer {
     seal();
     lent = pool == null || byteCount > CHUNK_BYTES ? null : pool.take();
     if (lent == null) {
-      // A transaction has a small buffer per operation, which must not jump to a whole chunk.
+      // Grow gradually: a transaction has one small buffer per operation, and these must not jump
+      // to a full chunk.
       int doubled = (int) Math.min(CHUNK_BYTES, 2 * ((long) fullBytes + byteCount));
       chunk = new byte[Math.max(doubled, byteCount)];
     } else {

@@ -21,39 +21,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@link FairShares} of all that a client can hold, with their capacities. Those of memory come
- * from the {@link MemoryLedger}.
+ * The {@link FairShares} and capacity of every resource that a client can hold. Memory capacities
+ * come from the {@link MemoryLedger}.
  *
- * <p>Connections, calls, watchers and blocking queries draw on the same memory, but each has shares
- * of its own. So a host that leaks connections is refused further connections, while the other
- * programs on it still get calls and watchers.
+ * <p>Connections, calls, watchers and blocking queries draw on the same memory, but each has
+ * separate shares. A host that leaks connections therefore cannot open more, but other applications
+ * on that host can still make calls and create watchers.
  *
- * <p>Any thread, except for {@link #check}.
+ * <p>Thread-safe, except for {@link #check}.
  */
 public final class ClientShares {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClientShares.class);
 
-  /** The interval of {@link #check}. */
+  /** The interval between calls to {@link #check}. */
   public static final long CHECK_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Heap that an idle connection takes. */
+  /** Heap used by an idle connection. */
   public static final int CONNECTION_BYTES = 8 << 10;
 
-  /** The accounts of {@link Resource#MEMORY}. */
+  /** The accounts that make up {@link Resource#MEMORY}. */
   private static final List<MemoryUse> LASTING =
       List.of(
           MemoryUse.CONNECTIONS, MemoryUse.CALLS, MemoryUse.WATCHERS, MemoryUse.WAITING_QUERIES);
 
-  /** The most of its headroom that a lone address can leave to reads, and still get its share. */
+  /**
+   * The largest fraction (1/n) of its headroom that a sole address can leave for other reads while
+   * still getting its full share.
+   */
   private static final int READS_HEADROOM_PART = 4;
 
-  /** From here on the log names the largest holder. The alert has the same threshold. */
+  /** The usage above which the largest holder is logged. The alert uses the same threshold. */
   private static final double WARNING_FRACTION = 0.8;
 
   private static final long WARNING_NS = TimeUnit.MINUTES.toNanos(1);
 
-  /** What clients compete for. */
+  /** The resources that clients compete for. */
   public enum Resource {
     MEMORY("bytes"),
     CONNECTIONS("connections"),
@@ -66,13 +69,16 @@ public final class ClientShares {
       this.unit = unit;
     }
 
-    /** The value of the metrics' label. */
+    /** Returns the metric label value. */
     public String label() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** How far memory may exceed its capacity, so that connected clients are still served. */
+  /**
+   * How far memory usage may exceed the capacity, so that already connected clients are still
+   * served.
+   */
   public enum Margin {
     NONE(0),
     CALL(1.0 / 32),
@@ -117,12 +123,12 @@ public final class ClientShares {
     return backPressure;
   }
 
-  /** Returns the holder of a new connection. The address is empty for a Unix socket. */
+  /** Returns the {@link Holder} for a new connection. The address is empty for a Unix socket. */
   public Holder connect(String address, int port) {
     return new Holder(this, address, port, connections.incrementAndGet(), "", "");
   }
 
-  /** Returns what all clients hold of a resource. */
+  /** Returns the total usage of a resource by all clients. */
   public long held(Resource resource) {
     if (resource != Resource.MEMORY) {
       return of(resource).total();
@@ -134,17 +140,18 @@ public final class ClientShares {
     return bytes;
   }
 
-  /** Returns what they may hold at the moment. */
+  /** Returns the current capacity of a resource. */
   public long capacity(Resource resource) {
     return switch (resource) {
       case MEMORY -> {
-        // What has no holder, such as tokens, comes first, but cannot lock all clients out.
+        // Memory without a holder, such as tokens, takes priority, but cannot lock out all clients.
         long bytes = ledger.lastingCapacityBytes();
         yield bytes - Math.min(ledger.lastingBytes() - held(resource), bytes / 2);
       }
       case CONNECTIONS -> maxConnections.getAsInt();
       case WAITING_QUERIES -> {
-        // Each occupies a connection, and a quarter of those stays free for heartbeats.
+        // Each query occupies a connection, and a quarter of the connections stay free for
+        // heartbeats.
         long places =
             Math.min(maxConnections.getAsInt(), ledger.lastingCapacityBytes() / CONNECTION_BYTES);
         yield Math.min(Limits.DIALECT_WAITING, places - places / 4);
@@ -153,7 +160,7 @@ public final class ClientShares {
     };
   }
 
-  /** Names the client that holds the most of a resource. */
+  /** Returns the name of the client that uses the most of a resource. */
   public String largestHolder(Resource resource) {
     return largest(resource).holder();
   }
@@ -172,7 +179,7 @@ public final class ClientShares {
   }
 
   boolean tryAcquire(Holder holder, Resource resource) {
-    // A query keeps its connection, which was admitted before its user and namespace were known.
+    // A query ties up its connection, which was admitted before its user and namespace were known.
     long maxFree =
         resource == Resource.WAITING_QUERIES
             ? (capacity(Resource.MEMORY) - held(Resource.MEMORY)) / CONNECTION_BYTES
@@ -194,7 +201,7 @@ public final class ClientShares {
   }
 
   boolean tryAcquireReply(Holder holder, MemoryAccount account, long bytes, double fraction) {
-    // Asking for the headroom shrinks the caches, and has the slow readers closed.
+    // Requesting the headroom shrinks caches and causes slow readers to be disconnected.
     return of(account)
         .tryAdd(
             holder,
@@ -206,8 +213,8 @@ public final class ClientShares {
   }
 
   /**
-   * Returns the fraction of an account that a reader leaves to other reads. Otherwise the headroom
-   * of several large readers would lie wholly in the part that only writes may use.
+   * Returns the fraction of an account that a reader must leave for other reads. Otherwise, the
+   * headroom of several large readers would lie entirely in the part reserved for writes.
    */
   private static double keptForReads(MemoryAccount account, long headroomBytes) {
     return headroomBytes == 0
@@ -220,7 +227,7 @@ public final class ClientShares {
     return false;
   }
 
-  /** Logs shortages and refusals. */
+  /** Logs nearly exhausted resources and recent rejections. */
   public void check(long nowNs) {
     nearlyFull.forEach(
         (resource, throttle) -> {

@@ -5,32 +5,32 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The time by which a member's leases, holds, health checks, tokens and history age. The test kit
- * can set it ahead, so it may jump forward.
+ * The clock that ages a member's leases, expiry deferrals, health checks, tokens and history. The
+ * test kit can advance it, so it may jump forward.
  *
- * <p>Timers, elections, the timeouts of requests and the detection of pauses use {@link Loop#nowNs}
- * instead. So a jump disturbs none of them, and is no pause. Any thread.
+ * <p>Timers, elections, request timeouts and pause detection use {@link Loop#nowNs} instead, so a
+ * jump does not affect them and is not mistaken for a pause. Thread-safe.
  */
 public final class Clock {
 
-  /** The clock of the process, which never jumps. */
+  /** The process clock, which never jumps. */
   public static final Clock SYSTEM = new Clock(System::nanoTime, () -> 0);
 
   private final LongSupplier realNs;
   private final LongSupplier offsetNs;
 
   /**
-   * Creates a clock that is ahead of another.
+   * Creates a clock that runs ahead of real time.
    *
-   * @param realNs the time of the member's loops
-   * @param offsetNs by how much; it must never decrease
+   * @param realNs the time source of the member's loops
+   * @param offsetNs how far ahead the clock is; must never decrease
    */
   public Clock(LongSupplier realNs, LongSupplier offsetNs) {
     this.realNs = realNs;
     this.offsetNs = offsetNs;
   }
 
-  /** Returns a clock that agrees with a loop, such as a simulated one. */
+  /** Returns a clock that follows a loop's time, such as a simulated loop's. */
   public static Clock of(Loop loop) {
     return new Clock(loop::nowNs, () -> 0);
   }
@@ -40,7 +40,7 @@ public final class Clock {
     return realNs.getAsLong() + offsetNs();
   }
 
-  /** Returns the milliseconds since 1970, for times that are stored or shown. */
+  /** Returns the Unix time in milliseconds, for timestamps that are stored or displayed. */
   public long unixMs() {
     return Instant.now().toEpochMilli() + TimeUnit.NANOSECONDS.toMillis(offsetNs());
   }

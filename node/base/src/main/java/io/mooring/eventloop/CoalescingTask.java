@@ -4,9 +4,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A task that runs once, however often it is scheduled before it starts. From its start on it can
- * be scheduled again, also by itself, so no request is lost. Scheduling allocates nothing here, and
- * is safe on any thread that may call the executor.
+ * A task that runs once no matter how often it is scheduled before it starts. As soon as it starts,
+ * it can be scheduled again, even by itself, so no request is lost. Scheduling allocates nothing in
+ * this class, and is safe from any thread that may call the executor.
  */
 public final class CoalescingTask {
 
@@ -24,12 +24,12 @@ public final class CoalescingTask {
         };
   }
 
-  /** Creates a task that runs in a later turn of a loop. */
+  /** Creates a task that runs in a later iteration of the loop. */
   public static CoalescingTask soon(Loop loop, Runnable task) {
     return new CoalescingTask(loop::execute, task);
   }
 
-  /** Creates a task that runs on a loop after a delay, counted from the first request. */
+  /** Creates a task that runs on the loop after a delay, measured from the first request. */
   public static CoalescingTask after(Loop loop, long delayNs, Runnable task) {
     return new CoalescingTask(run -> loop.timer(delayNs, run), task);
   }

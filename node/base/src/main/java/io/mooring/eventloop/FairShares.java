@@ -6,30 +6,38 @@ import java.util.Map;
 import java.util.function.LongPredicate;
 
 /**
- * Divides one resource among clients by dynamic thresholds, as a switch divides its buffer: a
- * holder may grow while it has less than a multiple of what is free. So a large holder is refused
- * before all is taken, a small one finds space, and nothing is ever taken back.
+ * Divides one resource among clients using dynamic thresholds, as network switches do with their
+ * buffers: a holder may grow while its usage is less than a multiple of the free capacity. A large
+ * holder is thus rejected before the resource runs out, small holders still find room, and nothing
+ * is ever revoked.
  *
- * <p>A request counts for each of its {@link Scope scopes}. The wider the scope, the larger its
- * multiple. A connection that leaks therefore stops before its address does, and leaves space for
- * the other connections from there.
+ * <p>A request counts against each of its {@link Scope scopes}. Wider scopes have larger multiples,
+ * so a leaking connection is stopped before its address is, leaving room for other connections from
+ * that address.
  *
- * <p>A leak must not lock out the other hosts of its user or namespace. So a host that holds little
- * may use a part of the headroom of those scopes. The rest stays for other teams (G9).
+ * <p>A leak must not lock out the other hosts that share its user or namespace. A host with low
+ * usage may therefore use part of the headroom of those scopes. The rest is kept for other teams
+ * (G9).
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 final class FairShares {
 
-  /** A host holds little while this multiple of what it holds is free. */
+  /** A host's usage counts as low while this multiple of it is free. */
   private static final int SMALL_HOST_MULTIPLE = 16;
 
-  /** Even a host that holds nothing leaves this part of the headroom of its user and namespace. */
+  /**
+   * Even a host that holds nothing must leave this fraction (1/n) of its user's and namespace's
+   * headroom free.
+   */
   private static final int OTHER_TEAMS_PART = 4;
 
-  /** A level at which clients are told apart. Alone, a holder gets multiple / (multiple + 1). */
+  /**
+   * A level at which clients are grouped. A sole holder can use multiple / (multiple + 1) of the
+   * capacity.
+   */
   enum Scope {
-    /** A connection; for blocking queries, what one address holds in one namespace. */
+    /** A connection or, for blocking queries, one address within one namespace. */
     CLIENT(7),
     ADDRESS(11),
     USER(15),
@@ -43,14 +51,14 @@ final class FairShares {
   }
 
   /**
-   * One holder.
+   * Identifies a holder within a scope.
    *
-   * @param name as the log shows it
-   * @param connection tells apart connections over a Unix socket, which have the same name
+   * @param name the name shown in the server log
+   * @param connection distinguishes Unix socket connections, which have the same name
    */
   record ShareKey(Scope scope, String name, long connection) {}
 
-  /** What one holder has. */
+  /** One holder's usage. */
   record Holding(String holder, long amount) {}
 
   private static final class Share {
@@ -70,13 +78,16 @@ final class FairShares {
   private final Map<ShareKey, Share> shares = new HashMap<>();
   private volatile long total;
 
-  /** The share with the most headroom. When it shrinks, a larger one replaces it by asking. */
+  /**
+   * The share with the most headroom. If it shrinks, a larger share replaces it on that share's
+   * next request.
+   */
   private Share largest = new Share(new ShareKey(Scope.CLIENT, "no client", 0));
 
   /**
-   * Adds an amount to what a client holds, or refuses it.
+   * Adds an amount to a client's usage, or returns false if it is rejected.
    *
-   * @param tryTake takes the amount, if more than the given headroom of the client is free
+   * @param tryTake given the client's headroom, acquires the amount if more than that is free
    */
   synchronized boolean tryAdd(Holder holder, long amount, LongPredicate tryTake) {
     if (!tryTake.test(headroomOf(holder))) {
@@ -121,10 +132,10 @@ final class FairShares {
   }
 
   /**
-   * Adds one of a resource that is counted. The headroom of the largest holder lies beyond the
-   * limit: a lone proxy gets the whole limit, and others still find a place beside it.
+   * Adds one unit of a resource that is limited by count. The largest holder's headroom lies above
+   * the limit, so a single proxy can use the whole limit and other clients still find room.
    *
-   * @param maxFree how many more fit into the memory that is free
+   * @param maxFree how many more units fit in the free memory
    */
   boolean tryAddOne(Holder holder, long limit, long maxFree) {
     return tryAdd(
@@ -146,7 +157,7 @@ final class FairShares {
     return shares.containsKey(key);
   }
 
-  /** Returns what all clients hold. */
+  /** Returns the total usage of all clients. */
   long total() {
     return total;
   }

@@ -1,18 +1,18 @@
 package io.mooring.eventloop;
 
 /**
- * Ends the member after a defect or a storage fault. In production it logs the fault and stops the
- * process; in tests it records the fault, and the member stays down. Any thread may call it; only
- * the first call has an effect.
+ * Stops the member after a bug or a storage failure. In production, it logs the failure and exits
+ * the process. In tests, it records the failure and the member stays down. Thread-safe; only the
+ * first call has any effect.
  */
 @FunctionalInterface
 public interface FatalHandler {
 
   /**
-   * Ends the member.
+   * Stops the member.
    *
-   * @param where name of the thread or component, for the log
-   * @param cause the fault
+   * @param where the name of the thread or component, for the server log
+   * @param cause the failure
    */
   void fatal(String where, Throwable cause);
 }

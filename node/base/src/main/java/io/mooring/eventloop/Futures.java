@@ -6,26 +6,29 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Waits for futures on the thread that starts and stops a member, which is not an event loop. */
+/**
+ * Blocking waits for futures, for use on the thread that starts and stops a member, which is not an
+ * event loop.
+ */
 public final class Futures {
 
-  /** Every step of a start or stop is shorter, except for the replay of the log and a sync. */
+  /** Longer than every startup or shutdown step, except for Raft log replay and syncing. */
   private static final long LIMIT_SECONDS = 60;
 
   private Futures() {}
 
   /**
-   * Waits for at most a minute.
+   * Waits for up to a minute.
    *
-   * @param action what the future is the end of, for the error message
-   * @throws RuntimeException the failure of the future
-   * @throws StartException when the time is up
+   * @param action the operation being awaited, for the error message
+   * @throws RuntimeException if the future fails
+   * @throws StartException if the wait times out
    */
   public static <T> T await(Future<T> future, String action) {
     return await(future, TimeUnit.SECONDS.toNanos(LIMIT_SECONDS), action);
   }
 
-  /** Waits like {@link #await(Future, String)}, without a limit. */
+  /** Like {@link #await(Future, String)}, but without a timeout. */
   public static <T> T awaitWithoutLimit(Future<T> future, String action) {
     return await(future, Long.MAX_VALUE, action);
   }

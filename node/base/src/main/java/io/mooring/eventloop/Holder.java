@@ -11,13 +11,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client as the {@link ClientShares} know it: a connection from an address, perhaps with a user
- * and a namespace. It keeps what it has acquired until it releases that, through the same holder.
- * Any thread.
+ * A client's identity for {@link ClientShares}: a connection from an address, optionally with a
+ * user and a namespace. Whatever is acquired through an instance must be released through the same
+ * instance. Thread-safe.
  */
 public final class Holder implements BackPressure.Client {
 
-  /** The member itself. It has no share: only the accounts limit it. */
+  /** The member itself. It has no share, and is limited only by the accounts. */
   public static final Holder MEMBER = new Holder(null, "", 0, 0, "", "");
 
   private final @Nullable ClientShares shares;
@@ -27,10 +27,10 @@ public final class Holder implements BackPressure.Client {
   private final String user;
   private final String namespace;
 
-  /** Made on first use, since most calls acquire nothing. */
+  /** Created lazily, because most calls acquire nothing. */
   private volatile @Nullable List<ShareKey> keys;
 
-  /** The last result of {@link #as}, which the further calls of a connection reuse. */
+  /** The last result of {@link #as}, cached for later calls on the same connection. */
   private volatile @Nullable Holder lastLogin;
 
   Holder(
@@ -49,8 +49,8 @@ public final class Holder implements BackPressure.Client {
   }
 
   /**
-   * Returns the holder of a call that has proved its user. The connection and its streams were
-   * admitted before any login, and go on counting for their address.
+   * Returns the identity for a call authenticated as this user. The connection and its streams were
+   * admitted before authentication, so they continue to count against their address.
    */
   public Holder as(String name) {
     if (shares == null || name.isEmpty() || name.equals(user)) {
@@ -64,24 +64,27 @@ public final class Holder implements BackPressure.Client {
     return login;
   }
 
-  /** Returns the holder of a request that also counts for a namespace of the registry. */
+  /** Returns the identity for a request that also counts against a registry namespace. */
   public Holder in(String name) {
     return new Holder(shares, address, port, connection, user, name);
   }
 
-  /** Acquires memory of an account; false if that is refused. */
+  /** Acquires memory from an account. Returns false if it is rejected. */
   public boolean tryAcquire(MemoryAccount account, long bytes) {
     return tryAcquire(account, bytes, Margin.NONE);
   }
 
-  /** Acquires memory for a call, for which some is left when all else is refused. */
+  /**
+   * Acquires memory with a margin above the capacity, so that calls still succeed when everything
+   * else is rejected.
+   */
   public boolean tryAcquire(MemoryAccount account, long bytes, Margin margin) {
     return shares == null
         ? account.tryAcquire(bytes)
         : shares.tryAcquire(this, account, bytes, margin);
   }
 
-  /** Acquires memory for a reply, if that fits into a fraction of the account's capacity. */
+  /** Acquires memory for a response, if it fits within a fraction of the account's capacity. */
   public boolean tryAcquireReply(MemoryAccount account, long bytes, double fraction) {
     return shares == null
         ? account.tryAcquire(bytes, fraction)
@@ -95,12 +98,15 @@ public final class Holder implements BackPressure.Client {
     account.release(bytes);
   }
 
-  /** Returns whether this connection holds any of an account; true for the member. */
+  /**
+   * Returns whether this connection holds any memory in the account. Always true for {@link
+   * #MEMBER}.
+   */
   public boolean holdsAny(MemoryAccount account) {
     return shares == null || shares.of(account).hasShare(keys().get(0));
   }
 
-  /** Acquires one of a resource that is counted; false if that is refused. */
+  /** Acquires one unit of a resource that is limited by count. Returns false if it is rejected. */
   public boolean tryAcquire(Resource resource) {
     return shares == null || shares.tryAcquire(this, resource);
   }
@@ -111,14 +117,14 @@ public final class Holder implements BackPressure.Client {
     }
   }
 
-  /** Records that a request of this client was refused, for the metrics and the log. */
+  /** Records a rejection of this client's request, for the metrics and the server log. */
   public void refused(BackPressure.Reason reason) {
     if (shares != null) {
       shares.backPressure().record(reason, this);
     }
   }
 
-  /** Records the failure of a request, if it is a refusal; returns whether it is. */
+  /** Records the failure if it is a {@link BackPressure} rejection, and returns whether it was. */
   public boolean recordIfRefused(Throwable failure) {
     BackPressure.Reason reason = BackPressure.Reason.of(failure);
     if (reason != null) {

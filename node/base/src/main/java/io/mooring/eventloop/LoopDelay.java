@@ -2,7 +2,7 @@ package io.mooring.eventloop;
 
 import io.mooring.base.Histogram;
 
-/** Measures once a second by how much a loop delays its timers. It ends with its loop. */
+/** Measures how late a loop runs its timers, once per second, until the loop stops. */
 public final class LoopDelay {
 
   private static final long PERIOD_NS = 1_000_000_000;
@@ -16,7 +16,7 @@ public final class LoopDelay {
     this.loop = loop;
   }
 
-  /** Starts to measure a loop. Any thread. */
+  /** Starts measuring a loop. Thread-safe. */
   public static LoopDelay of(String name, Loop loop) {
     LoopDelay delay = new LoopDelay(name, loop);
     delay.scheduleNext();
@@ -33,12 +33,11 @@ public final class LoopDelay {
         });
   }
 
-  /** Returns the name of the loop. */
   public String name() {
     return name;
   }
 
-  /** Returns the measured delays. Any thread. */
+  /** Returns the measured delays. Thread-safe. */
   public Histogram delayNs() {
     return delayNs;
   }

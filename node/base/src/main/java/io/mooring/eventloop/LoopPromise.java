@@ -6,11 +6,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The promise of a {@link Loop}. Any thread may complete it, but its future completes in a task of
- * the loop, so the listeners that the loop adds run in the order in which it added them.
+ * A promise bound to a {@link Loop}. Any thread may complete it, but its future always completes on
+ * the loop, so listeners added from the loop run in the order they were added.
  *
- * <p>A promise of Vert.x alone does not keep that order. When another thread completes it between
- * two calls of {@code onSuccess}, the first listener is queued and the second runs at once.
+ * <p>A plain Vert.x promise does not guarantee that order. If another thread completes it between
+ * two {@code onSuccess} calls, the first listener is queued and the second runs immediately.
  */
 public final class LoopPromise<T> implements Promise<T> {
 
@@ -18,12 +18,12 @@ public final class LoopPromise<T> implements Promise<T> {
   private final Promise<T> inner;
   private final AtomicBoolean completed = new AtomicBoolean();
 
-  /** Creates a promise whose future calls its listeners on a loop. */
+  /** Creates a promise whose listeners run on the given loop. */
   public LoopPromise(Loop loop) {
     this(loop, Promise.promise());
   }
 
-  /** Wraps the promise of the loop's Vert.x context. */
+  /** Wraps a promise from the loop's Vert.x context. */
   LoopPromise(Loop loop, Promise<T> inner) {
     this.loop = loop;
     this.inner = inner;

@@ -9,11 +9,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded queue into a loop. Any thread offers values. Once per turn, the loop takes all that
- * have arrived, as one list in the order of their arrival. Many offers before a turn therefore cost
- * a single task.
+ * A bounded queue that delivers values to a loop. Any thread may offer values. The loop receives
+ * all pending values as one list, in arrival order, so many offers cost only a single task.
  *
- * @param <T> immutable values
+ * @param <T> the value type, which must be immutable
  */
 public final class Mailbox<T> {
 
@@ -23,15 +22,15 @@ public final class Mailbox<T> {
   private final AtomicInteger waiting = new AtomicInteger();
   private final CoalescingTask drainTask;
 
-  /** A loop that has a task queued which will wake the receiver. */
+  /** A sending loop that has already queued a task to wake the receiver. */
   private final AtomicReference<@Nullable Loop> waker = new AtomicReference<>();
 
   /**
    * Creates a mailbox.
    *
-   * @param loop loop on which the receiver runs
-   * @param capacity number of values that may wait, at least 1
-   * @param receiver takes the values of a turn, and owns the list
+   * @param loop the loop on which the receiver runs
+   * @param capacity the maximum number of queued values, at least 1
+   * @param receiver receives each batch of values, and takes ownership of the list
    */
   public Mailbox(Loop loop, int capacity, Consumer<List<T>> receiver) {
     this.drainTask = CoalescingTask.soon(loop, this::drain);
@@ -42,7 +41,8 @@ public final class Mailbox<T> {
   /**
    * Adds a value.
    *
-   * @return false when the mailbox is full; the caller must then report or compensate the loss
+   * @return false if the mailbox is full, in which case the caller must report or compensate for
+   *     the dropped value
    */
   public boolean offer(T value) {
     boolean added = add(value);
@@ -53,9 +53,9 @@ public final class Mailbox<T> {
   }
 
   /**
-   * Adds a value like {@link #offer(Object)}, but wakes the receiver only when the sender has
-   * finished its present work. The requests of one read from a socket then cost one wake-up,
-   * instead of letting the receiver interrupt the sender for every few of them.
+   * Like {@link #offer(Object)}, but does not wake the receiver until the sender has finished its
+   * current work. All requests from one socket read then cost a single wakeup, and the receiver
+   * does not preempt the sender after every few requests.
    */
   public boolean offer(T value, Loop sender) {
     if (!sender.isCurrent()) {

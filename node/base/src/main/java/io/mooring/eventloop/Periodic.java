@@ -1,6 +1,6 @@
 package io.mooring.eventloop;
 
-/** Runs a task on a loop once in each period, until it is stopped. */
+/** Runs a task on a loop once per period, until stopped. */
 public final class Periodic {
 
   private final Loop loop;
@@ -9,10 +9,10 @@ public final class Periodic {
   private boolean stopped;
 
   /**
-   * Creates a stopped instance; {@link #start} starts it.
+   * Creates an instance that does nothing until {@link #start} is called.
    *
    * @param periodNs see {@link Loop#alignedTimer}
-   * @param task task for the loop; must not throw
+   * @param task the task, which must not throw
    */
   public Periodic(Loop loop, long periodNs, Runnable task) {
     this.loop = loop;
@@ -20,12 +20,12 @@ public final class Periodic {
     this.task = task;
   }
 
-  /** Runs the task for the first time at once. Any thread; to be called once. */
+  /** Starts the schedule with an immediate first run. Call once, from any thread. */
   public void start() {
     loop.execute(this::run);
   }
 
-  /** Stops after the current run. Any thread. */
+  /** Stops after the current run. Thread-safe. */
   public void stop() {
     loop.execute(() -> stopped = true);
   }

@@ -3,11 +3,11 @@ package io.mooring.eventloop;
 import io.vertx.core.Promise;
 
 /**
- * A promise together with the loop of the caller that waits for it, so that {@link ReplyBatch} can
- * complete many promises of one loop with a single task.
+ * A promise paired with the loop of the caller that is waiting for it, so that {@link ReplyBatch}
+ * can complete many of a loop's promises in a single task.
  *
- * @param loop loop of the caller
- * @param promise promise of that loop
+ * @param loop the caller's loop
+ * @param promise a promise created by that loop
  */
 public record Reply<T>(Loop loop, Promise<T> promise) {
 

@@ -7,19 +7,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the replies of one turn and completes them with one task per loop, instead of one
- * wake-up per reply. Confined to the thread that fills it; reusable after {@link #flush}.
+ * Collects replies and completes them in one task per loop, avoiding a wakeup for each reply.
+ * Confined to the thread that fills it, and reusable after {@link #flush}.
  */
 public final class ReplyBatch {
 
   private final IdentityHashMap<Loop, List<Runnable>> byLoop = new IdentityHashMap<>();
 
-  /** Adds a success. */
   public <T> void succeed(Reply<T> reply, @Nullable T value) {
     add(reply.loop(), () -> reply.promise().tryComplete(value));
   }
 
-  /** Adds a failure. */
   public void fail(Reply<?> reply, Throwable cause) {
     add(reply.loop(), () -> reply.promise().tryFail(cause));
   }

@@ -9,18 +9,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rule for clients that do not read what a member holds for them, in all APIs: a client that
- * has taken neither all of it nor a further MiB for {@link Limits#SLOW_READER_SECONDS} is closed,
- * once another request lacks that memory.
+ * Disconnects clients that stop reading the data buffered for them, in all APIs. A client is
+ * disconnected if another request needs that memory and the client has read neither all of the data
+ * nor another MiB within {@link Limits#SLOW_READER_SECONDS}.
  *
  * <p>Confined to its loop.
  */
 public final class SlowReaders {
 
-  /** What a reader must take to count as making progress. */
+  /** The amount that a client must read to count as making progress. */
   public static final int PROGRESS_BYTES = 1 << 20;
 
-  /** For a reader that may rest as long as no request needs its memory. */
+  /** The timeout for a reader that may stall for as long as no other request needs its memory. */
   public static final long NO_TIMEOUT = Long.MAX_VALUE;
 
   private static final long SLOW_NS = TimeUnit.SECONDS.toNanos(Limits.SLOW_READER_SECONDS);
@@ -36,11 +36,13 @@ public final class SlowReaders {
   }
 
   /**
-   * Begins to watch a client.
+   * Starts monitoring a client.
    *
-   * @param memory counts what the member holds for it; null if that is too little to count
-   * @param timeoutNs time without progress after which it is closed even without a shortage
-   * @param close ends its call or its connection, and so releases the memory
+   * @param memory the account charged for the buffered data, or null if the data is too small to be
+   *     charged
+   * @param timeoutNs the time without progress after which the client is disconnected even if
+   *     memory is not short
+   * @param close closes the client's call or connection, which releases the memory
    */
   public Reader watch(@Nullable MemoryAccount memory, long timeoutNs, Runnable close) {
     Reader reader = new Reader(memory, timeoutNs, close);
@@ -53,7 +55,7 @@ public final class SlowReaders {
     long nowNs = loop.nowNs();
     for (Reader reader : List.copyOf(readers)) {
       reader.beforeCheck.run();
-      // Closing one reader may have ended another on the same connection.
+      // Closing one reader may have removed another on the same connection.
       if (reader.mustClose(nowNs) && readers.remove(reader)) {
         reader.close.run();
       }
@@ -63,7 +65,7 @@ public final class SlowReaders {
     }
   }
 
-  /** A client for which the member holds memory. */
+  /** A client for which the member has buffered data. */
   public final class Reader {
 
     private final @Nullable MemoryAccount memory;
@@ -80,18 +82,21 @@ public final class SlowReaders {
       progress();
     }
 
-    /** Called when the client has taken {@link #PROGRESS_BYTES}, or all that there was. */
+    /** Called when the client has read {@link #PROGRESS_BYTES}, or everything that was buffered. */
     public void progress() {
       progressNs = loop.nowNs();
       shortagesAtProgress = shortages();
     }
 
-    /** Sets what runs before each check, for an owner whose client progresses on other threads. */
+    /**
+     * Sets a callback to run before each check, for an owner whose client makes progress on other
+     * threads.
+     */
     public void beforeCheck(Runnable reportProgress) {
       beforeCheck = reportProgress;
     }
 
-    /** Called when the member holds nothing more for the client. */
+    /** Stops monitoring. Called when nothing more is buffered for the client. */
     public void end() {
       readers.remove(this);
     }

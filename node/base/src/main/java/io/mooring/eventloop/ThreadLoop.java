@@ -9,13 +9,12 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * A loop on a thread of its own, whose tasks may block; the log and the apply thread are such
- * loops.
+ * A loop with a dedicated thread, whose tasks may block. The log and apply threads are examples.
  *
- * <p>The thread is not part of a pool, and no other code has a reference to it: an interrupt would
- * close the file channel that the thread is using. A task that throws ends the member through the
- * {@link FatalHandler}; the loop runs nothing after it. The queue itself has no limit. Callers of
- * {@link #execute} limit it, by a {@link Mailbox} or by keeping at most one task in flight.
+ * <p>The thread is not pooled and is never exposed to other code, because an interrupt would close
+ * the file channel that it is using. If a task throws, the {@link FatalHandler} stops the member
+ * and the loop runs no more tasks. The task queue is unbounded, so callers of {@link #execute} must
+ * bound it, with a {@link Mailbox} or by keeping at most one task in flight.
  */
 public final class ThreadLoop implements Loop, AutoCloseable {
 
@@ -37,7 +36,7 @@ public final class ThreadLoop implements Loop, AutoCloseable {
     thread.start();
   }
 
-  /** Runs a task on this loop. A closed loop drops it. */
+  /** Runs a task on this loop, or drops it if the loop is closed. */
   @Override
   public void execute(Runnable task) {
     lock.lock();
@@ -46,7 +45,7 @@ public final class ThreadLoop implements Loop, AutoCloseable {
         return;
       }
       arrivals.add(task);
-      // For earlier waiting tasks, the thread has been woken already.
+      // If earlier tasks are queued, the thread has already been signaled.
       if (arrivals.size() == 1) {
         changed.signal();
       }
@@ -84,8 +83,8 @@ public final class ThreadLoop implements Loop, AutoCloseable {
   }
 
   /**
-   * Accepts no more tasks, runs the waiting ones, drops timers, and ends the thread. It waits for
-   * the end unless it is called on this loop; it must not be called on an event loop.
+   * Stops accepting tasks, runs those already queued, drops the timers, and stops the thread. Waits
+   * for the thread to exit unless called from this loop. Must not be called on an event loop.
    */
   @Override
   public void close() {
@@ -128,9 +127,9 @@ public final class ThreadLoop implements Loop, AutoCloseable {
   }
 
   /**
-   * Waits for tasks and moves them to the turn.
+   * Waits for tasks and moves them into {@code turn}.
    *
-   * @return false when the loop is closed and every task has run
+   * @return false if the loop is closed and every task has run
    */
   private boolean awaitTurn(List<Runnable> turn) throws InterruptedException {
     lock.lock();
@@ -157,9 +156,9 @@ public final class ThreadLoop implements Loop, AutoCloseable {
   }
 
   /**
-   * Moves due timers to the turn.
+   * Moves the timers that are due into {@code turn}.
    *
-   * @return nanoseconds until the next timer; {@link Long#MAX_VALUE} when there is none
+   * @return the nanoseconds until the next timer, or {@link Long#MAX_VALUE} if there is none
    */
   private long takeDue(List<Runnable> turn) {
     long now = nowNs();
@@ -175,7 +174,7 @@ public final class ThreadLoop implements Loop, AutoCloseable {
     return Long.MAX_VALUE;
   }
 
-  /** The task of a timer. It can be canceled until it runs, even when it is already due. */
+  /** A timer task. It can be canceled until it runs, even if it is already due. */
   private static final class Scheduled implements Runnable, Comparable<Scheduled> {
     private final long dueNs;
     private final long sequence;

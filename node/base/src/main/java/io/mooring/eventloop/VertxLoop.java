@@ -18,7 +18,7 @@ public final class VertxLoop implements Loop {
   private final Consumer<Runnable> run;
 
   /**
-   * Wraps an event-loop context. When a task throws, Vert.x logs the exception and the loop
+   * Wraps an event loop context. If a task throws, Vert.x logs the exception and the loop
    * continues.
    */
   public VertxLoop(Context context) {
@@ -26,11 +26,11 @@ public final class VertxLoop implements Loop {
   }
 
   /**
-   * Wraps an event-loop context on which a task that throws ends the member, as on a {@link
-   * ThreadLoop}. Such a task is a defect; if the loop continued, a periodic task such as Raft's
-   * clock might never run again.
+   * Wraps an event loop context so that an exception from a task stops the member, as on a {@link
+   * ThreadLoop}. Such an exception is a bug, and if the loop continued, a periodic task such as
+   * Raft's clock might never run again.
    *
-   * @param name name of the loop, for the log
+   * @param name the loop's name, for the server log
    */
   public VertxLoop(Context context, String name, FatalHandler fatal) {
     this(
@@ -50,9 +50,9 @@ public final class VertxLoop implements Loop {
   }
 
   /**
-   * Returns the options for every instance of Vert.x. They turn off serving files from the class
-   * path, for which Vert.x creates a cache folder in the temporary directory; a killed process
-   * leaves that folder behind.
+   * Returns the options to use for every Vert.x instance. They disable serving files from the class
+   * path, for which Vert.x creates a temporary cache directory that a killed process would leave
+   * behind.
    */
   public static VertxOptions options() {
     return new VertxOptions()
@@ -69,7 +69,7 @@ public final class VertxLoop implements Loop {
 
   @Override
   public void execute(Runnable task) {
-    // On the loop itself, context.execute would run the task immediately, inside its caller.
+    // Not context.execute, which runs the task inline when called on the event loop.
     context.context().runOnContext(ignored -> run.accept(task));
   }
 

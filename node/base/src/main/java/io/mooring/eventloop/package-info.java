@@ -1,10 +1,11 @@
 /**
- * Event loops: their tasks and timers, the bounded mailboxes between them, and replies that return
- * in batches.
+ * Event loops, their tasks and timers, the bounded mailboxes between them, and batched replies.
+ * Start with {@link Loop}. The package also divides resources fairly among clients ({@link
+ * ClientShares}).
  *
- * <p>A loop is an event loop of Vert.x, or a thread that may block. Some other packages have
- * threads of their own, such as the readers; docs/internals/architecture.md lists them all. This
- * package never knows what its tasks do.
+ * <p>A {@link Loop} is either a Vert.x event loop or a thread that may block. Some other packages
+ * have their own threads, such as the readers; docs/internals/architecture.md lists them all. This
+ * package does not know what its tasks do.
  *
  * <p>Internal: not a supported API.
  */

@@ -11,29 +11,35 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 
 /**
- * Says why a connection could not be opened. The C library translates its texts, so only the class
- * of a failure and its error number count.
+ * Explains why a connection could not be opened. Failures are classified only by exception class
+ * and errno, because the C library's messages are localized.
  */
 public final class ConnectFailure {
 
-  /** Netty's native transport has one class for most errors, and writes their number like this. */
+  /**
+   * Netty's native transport uses one exception class for most errors, and puts the errno in the
+   * message in this format.
+   */
   private static final Pattern ERROR_NUMBER = Pattern.compile("error\\((-\\d{1,4})\\)");
 
   private ConnectFailure() {}
 
-  /** Whether a machine has answered that no process listens at the address. */
+  /**
+   * Returns whether the connection was refused, meaning that the host responded but nothing is
+   * listening at the address.
+   */
   public static boolean isRefused(Throwable cause) {
     if (!(cause instanceof ConnectException) || cause instanceof ConnectTimeoutException) {
       return false;
     }
-    // The JDK gives no number. It uses the class also for the timeout of the kernel, but ours
-    // expires long before that.
+    // The JDK provides no errno. It also throws ConnectException for the kernel's connect timeout,
+    // but our timeout expires long before that.
     Matcher number = ERROR_NUMBER.matcher(String.valueOf(cause.getMessage()));
     return !number.find()
         || Integer.parseInt(number.group(1)) == Errors.ERROR_ECONNREFUSED_NEGATIVE;
   }
 
-  /** Returns the cause in words, for an operator. */
+  /** Returns a readable reason for an operator. */
   public static String reason(Throwable cause) {
     if (cause instanceof UnknownHostException) {
       return "cannot resolve " + cause.getMessage();

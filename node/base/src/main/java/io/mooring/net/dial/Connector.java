@@ -26,31 +26,28 @@ import javax.net.ssl.SSLSession;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Opens HTTP connections to the URLs of members. Any thread; futures complete on the context of the
- * caller.
- */
+/** Opens HTTP connections to member URLs. Thread-safe; futures complete on the caller's context. */
 public final class Connector {
 
   private static final Logger LOG = LoggerFactory.getLogger(Connector.class);
 
-  /** Stands for a Unix socket in the header {@code Host} and in certificates. */
+  /** The host name that represents a Unix socket in the {@code Host} header and in certificates. */
   private static final String SOCKET_HOST = "localhost";
 
   private static final int SOCKET_PORT = 80;
 
-  /** The kinds of connections, each of which needs its own client of Vert.x. */
+  /** The kinds of connection, each of which needs a separate Vert.x client. */
   private enum Kind {
     PLAIN,
     TLS,
-    /** TLS with a host name that the JDK refuses to compare with a certificate. */
+    /** TLS with a host name that the JDK will not match against a certificate. */
     TLS_IRREGULAR_NAME
   }
 
   /**
-   * A client of Vert.x.
+   * A Vert.x client.
    *
-   * @param verifyHost whether this class must compare the host name with the certificate
+   * @param verifyHost whether this class must verify the host name against the certificate itself
    */
   private record Client(HttpClientAgent agent, long timeoutMs, boolean verifyHost) {}
 
@@ -63,8 +60,9 @@ public final class Connector {
   /**
    * Creates a connector.
    *
-   * @param options creates the options of connections with TLS (true) or without. Their connect
-   *     timeout applies to each address, and once more to the handshakes there
+   * @param options creates the options for TLS (true) or plaintext (false) connections. Their
+   *     connect timeout applies to each address, and the same time is allowed again for the
+   *     handshakes
    */
   public Connector(
       Vertx vertx, HostResolver resolver, Function<Boolean, HttpClientOptions> options) {
@@ -73,7 +71,7 @@ public final class Connector {
     this.options = options;
   }
 
-  /** Returns the addresses that a URL has at this moment: at least one, the preferred one first. */
+  /** Resolves a URL to its current addresses: at least one, with the preferred address first. */
   public Future<List<SocketAddress>> resolve(URI url) {
     String path = MemberUrl.socketPath(url);
     if (path != null) {
@@ -90,9 +88,9 @@ public final class Connector {
   }
 
   /**
-   * Connects to the first address of a URL that accepts the connection.
+   * Connects to the first of the URL's addresses that accepts the connection.
    *
-   * @return fails with the cause at the preferred address
+   * @return the connection, or the preferred address's failure if all addresses fail
    */
   public Future<HttpClientConnection> connect(URI url) {
     return resolve(url).compose(addresses -> connect(url, addresses));
@@ -106,7 +104,10 @@ public final class Connector {
             cause -> connect(url, addresses.subList(1, addresses.size())).recover(later -> first));
   }
 
-  /** Connects to one address of a URL. A certificate must be for the host of the URL. */
+  /**
+   * Connects to one of the URL's addresses. With TLS, the certificate must be valid for the URL's
+   * host.
+   */
   public Future<HttpClientConnection> connect(URI url, SocketAddress address) {
     if (closed) {
       return Future.failedFuture("the client is closed");
@@ -127,7 +128,8 @@ public final class Connector {
         .onFailure(result::tryFail)
         .onSuccess(
             connection -> {
-              // The requests fail, too. Without a handler Vert.x would log an error of its own.
+              // Pending requests report the failure too. Without a handler, Vert.x would log its
+              // own error.
               connection.exceptionHandler(
                   e -> LOG.debug("connection to {} failed: {}", url, ParseFailure.ofConnection(e)));
               if (client.verifyHost && !isCertifiedFor(connection.sslSession(), url)) {
@@ -141,7 +143,7 @@ public final class Connector {
     return result.future();
   }
 
-  /** Whether the other end of a TLS session has proven that it is the host of a URL. */
+  /** Returns whether the TLS peer presented a certificate that is valid for the URL's host. */
   public static boolean isCertifiedFor(SSLSession session, URI url) {
     try {
       return session.getPeerCertificates()[0] instanceof X509Certificate certificate
@@ -151,7 +153,7 @@ public final class Connector {
     }
   }
 
-  /** Returns the host as a certificate names it: without the dot of an absolute name. */
+  /** Returns the host as it would appear in a certificate, without a trailing dot. */
   private static String host(URI url) {
     String host = MemberUrl.socketPath(url) == null ? MemberUrl.host(url) : SOCKET_HOST;
     return host.endsWith(".") ? host.substring(0, host.length() - 1) : host;

@@ -21,19 +21,22 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A gRPC client with one connection for each URL. The pool of Vert.x cannot take its place: it
- * resolves names itself, and uses only their first address. Any thread.
+ * A gRPC client with one connection per URL. The Vert.x connection pool is unsuitable because it
+ * resolves names itself and uses only the first address. Thread-safe.
  */
 public final class GrpcConnections {
 
   private static final int PING_BYTES = 8;
 
-  /** HTTP/2 has 2^30 stream ids for a client, and Vert.x keeps a connection that has none left. */
+  /**
+   * Calls after which a connection is replaced. An HTTP/2 client has 2^30 stream IDs, and Vert.x
+   * keeps a connection that has exhausted them.
+   */
   private static final int MAX_CALLS = 1 << 29;
 
   /**
-   * The default of Vert.x, which only its pool applies. It is far above what one stream may leave
-   * unread, so that a paused watch does not hold up the responses of other calls.
+   * The Vert.x default, which Vert.x applies only to pooled connections. It far exceeds what one
+   * stream can leave unread, so a paused watch does not block responses to other calls.
    */
   private static final int CONNECTION_WINDOW_BYTES = 16 << 20;
 
@@ -42,13 +45,13 @@ public final class GrpcConnections {
   private final Connector connector;
   private final GrpcClientOptions options;
 
-  /** Connections that are open or being opened, and accept new calls. */
+  /** Connections that are open or connecting, and that accept new calls. */
   private final Map<URI, Future<Connection>> connections = new ConcurrentHashMap<>();
 
   /**
    * An open connection.
    *
-   * @param forget makes later calls open another connection
+   * @param forget makes subsequent calls open a new connection
    */
   private record Connection(
       HttpClientConnection http,
@@ -58,10 +61,10 @@ public final class GrpcConnections {
       AtomicBoolean pinging) {}
 
   /**
-   * Creates a client without connections.
+   * Creates a client with no connections.
    *
-   * @param connector opens connections of HTTP/2; closed with this client
-   * @param maxMessageBytes size of the largest message that it accepts
+   * @param connector opens HTTP/2 connections; closed with this client
+   * @param maxMessageBytes the maximum size of a received message
    */
   public GrpcConnections(Vertx vertx, Connector connector, int maxMessageBytes) {
     this(vertx, connector, maxMessageBytes, MAX_CALLS);
@@ -74,14 +77,14 @@ public final class GrpcConnections {
     this.options = new GrpcClientOptions().setMaxMessageSize(maxMessageBytes);
   }
 
-  /** Begins a call, on a new connection if there is none to the URL. */
+  /** Starts a call, first connecting to the URL if necessary. */
   public <I, O> Future<GrpcClientRequest<I, O>> request(URI url, ServiceMethod<O, I> method) {
     Future<Connection> connection = connections.get(url);
     return (connection == null ? connect(url) : connection)
         .compose(
             open -> {
               if (open.calls.incrementAndGet() == maxCalls) {
-                open.forget.run(); // it closes when it is idle, or with this client
+                open.forget.run(); // closes when idle, or with this client
               }
               return open.grpc.request(method);
             });
@@ -95,10 +98,10 @@ public final class GrpcConnections {
     }
     Runnable forget = () -> connections.remove(url, opened.future());
     Future.succeededFuture(url)
-        .compose(connector::connect) // also fails when the files for TLS cannot be read
+        .compose(connector::connect) // also fails if the TLS files are unreadable
         .map(
             http -> {
-              // Unlike a handler of Vert.x, this also runs if the connection has closed already.
+              // Unlike a Vert.x close handler, this also runs if the connection is already closed.
               Check.present(NettyChannel.of(http), "no channel")
                   .closeFuture()
                   .addListener(closed -> forget.run());
@@ -113,8 +116,8 @@ public final class GrpcConnections {
   }
 
   /**
-   * Closes the connection to a URL unless it answers a ping in time. TCP needs a quarter of an hour
-   * to give up on a machine that has vanished, whose name may have another address by then.
+   * Pings the connection to a URL, and closes it if there is no timely response. TCP takes 15
+   * minutes to give up on a vanished host, whose name may resolve to a new address by then.
    */
   public void closeIfSilent(URI url, long timeoutNs) {
     Future<Connection> connection = connections.get(url);

@@ -16,18 +16,18 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Resolves host names without blocking its caller. Each name that is being looked up has a thread,
- * so a name whose DNS server is silent delays no other. Nothing is cached. Any thread.
+ * Resolves host names without blocking the caller. Each name being looked up gets its own thread,
+ * so an unresponsive DNS server does not delay other names. Nothing is cached. Thread-safe.
  */
 public final class HostResolver {
 
   /**
-   * Asks the operating system, which applies {@code nsswitch.conf}, the hosts file and {@code
-   * resolv.conf}. The server turns off the cache of the JDK in between.
+   * Uses the operating system's resolver, which honors {@code nsswitch.conf}, the hosts file and
+   * {@code resolv.conf}. The server disables the JDK's address cache.
    */
   public static final HostResolver SYSTEM = ofSystem();
 
-  /** Far above the names of a cluster. */
+  /** Maximum concurrent lookups, far more than the number of host names in a cluster. */
   private static final int MAX_LOOKUPS = 128;
 
   /** A blocking source of addresses. */
@@ -37,7 +37,7 @@ public final class HostResolver {
     List<InetAddress> addresses(String name) throws UnknownHostException;
   }
 
-  /** A name was not looked up at all. */
+  /** Thrown when a lookup is not attempted because too many are in progress. */
   public static final class BusyException extends UnknownHostException {
     private static final long serialVersionUID = 1;
 
@@ -53,7 +53,7 @@ public final class HostResolver {
       new ThreadPoolExecutor(
           0,
           MAX_LOOKUPS,
-          0, // no idle thread outlives a member inside another program
+          0, // no idle thread may outlive an embedded member
           TimeUnit.SECONDS,
           new SynchronousQueue<>(),
           task -> {
@@ -62,7 +62,7 @@ public final class HostResolver {
             return thread;
           });
 
-  /** Returns one like {@link #SYSTEM}, with a limit of lookups of its own. */
+  /** Returns a resolver like {@link #SYSTEM}, but with its own limit on concurrent lookups. */
   public static HostResolver ofSystem() {
     return new HostResolver(name -> List.of(InetAddress.getAllByName(name)));
   }
@@ -72,14 +72,14 @@ public final class HostResolver {
   }
 
   /**
-   * Returns all addresses of a host. Only the timeouts of the operating system limit the time.
+   * Resolves all addresses of a host. Only the operating system's timeouts apply.
    *
-   * @param context where the future completes
+   * @param context the context on which the future completes
    * @param host a name, or an IP address without brackets
-   * @return fails with an {@link UnknownHostException} when there is no address
+   * @return the addresses, or an {@link UnknownHostException} failure if there are none
    */
   public Future<List<InetAddress>> resolve(Context context, String host) {
-    // An IPv6 address with a zone names an interface, which only the JDK looks up.
+    // An IPv6 zone refers to a network interface, which only the JDK can look up.
     InetAddress literal =
         host.contains("%") ? null : NetUtil.createInetAddressFromIpAddressString(host);
     if (literal != null) {
@@ -89,10 +89,10 @@ public final class HostResolver {
   }
 
   /**
-   * Asks the operating system for the name of an IP address. A name counts only if it resolves to
-   * the address again, and {@code localhost} stands for the name of this host.
+   * Performs a reverse lookup of an IP address through the operating system. The name is accepted
+   * only if it resolves back to the address. {@code localhost} is replaced with this host's name.
    *
-   * @return fails with an {@link UnknownHostException} when there is no name
+   * @return the name, or an {@link UnknownHostException} failure if there is none
    */
   public Future<String> nameOf(Context context, String address) {
     return start(context, address, HostResolver::named).map(named -> named.get(0).getHostName());

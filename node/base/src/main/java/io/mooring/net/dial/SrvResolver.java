@@ -28,36 +28,36 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
 /**
- * Looks up SRV records, for which the JDK has no call. Netty's resolver follows {@code
- * resolv.conf}: all its servers, its search domains and {@code ndots}. The DNS client of Vert.x
- * asks only the first server, for the name as it stands.
+ * Looks up SRV records, for which the JDK has no API. It uses Netty's resolver, which honors all
+ * servers, search domains and {@code ndots} in {@code resolv.conf}. The Vert.x DNS client queries
+ * only the first server, and only for the literal name.
  */
 public final class SrvResolver {
 
-  /** Uses the settings of the operating system. */
+  /** Uses the operating system's settings. */
   public static final SrvResolver SYSTEM = new SrvResolver(UnaryOperator.identity());
 
-  /** Priority and weight precede port and host in a record. */
+  /** The size of the priority and weight fields, which precede the port and host in a record. */
   private static final int SKIPPED_BYTES = 4;
 
   private final UnaryOperator<DnsNameResolverBuilder> settings;
 
-  /** Creates a resolver with other settings than those of the operating system. */
+  /** Creates a resolver that overrides the operating system's settings. */
   public SrvResolver(UnaryOperator<DnsNameResolverBuilder> settings) {
     this.settings = settings;
   }
 
   /**
-   * Returns the hosts and ports of a service, unresolved; none if DNS does not know it. Blocks.
+   * Returns a service's unresolved hosts and ports, or an empty list if it is not in DNS. Blocks.
    *
-   * @throws IOException when no server answers, or the answer is an error or malformed
+   * @throws IOException if no server responds, or the response is an error or malformed
    */
   public List<InetSocketAddress> resolve(String service) throws IOException {
     EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     DnsNameResolverBuilder builder =
         new DnsNameResolverBuilder(loop.next())
             .datagramChannelType(NioDatagramChannel.class)
-            .socketChannelType(NioSocketChannel.class) // for an answer too long for UDP
+            .socketChannelType(NioSocketChannel.class) // for responses too large for UDP
             .optResourceEnabled(false);
     try (DnsNameResolver resolver = settings.apply(builder).build()) {
       Future<List<DnsRecord>> answer =
@@ -70,7 +70,7 @@ public final class SrvResolver {
     }
   }
 
-  /** Netty's own question appends a dot to the name, which turns off the search domains. */
+  /** Netty's default question appends a dot to the name, which disables the search domains. */
   private static DnsQuestion question(String service) {
     return new DefaultDnsQuestion(service, DnsRecordType.SRV) {
       @Override
@@ -87,7 +87,7 @@ public final class SrvResolver {
         ByteBuf data = ((DnsRawRecord) record).content().skipBytes(SKIPPED_BYTES);
         int port = data.readUnsignedShort();
         String host = DefaultDnsRecordDecoder.decodeName(data).replaceFirst("\\.$", "");
-        if (!host.isEmpty()) { // the host "." says that there is no such service
+        if (!host.isEmpty()) { // the target "." means that the service does not exist
           targets.add(InetSocketAddress.createUnresolved(host, port));
         }
       }

@@ -1,8 +1,9 @@
 /**
- * Opens connections to members, for the peer network, discovery and the commands alike.
+ * Opens connections to members, for the peer network, discovery and the CLI commands. Start with
+ * {@link Connector}.
  *
- * <p>A host name means what the operating system says at each new connection. The resolver of
- * Vert.x, which has rules and caches of its own, sees only IP addresses.
+ * <p>The operating system resolves host names again for each new connection. The Vert.x resolver,
+ * which has its own rules and caches, only ever sees IP addresses.
  *
  * <p>Internal: not a supported API.
  */

@@ -1,28 +1,28 @@
 package io.mooring.net.http2;
 
 /**
- * Decides when to acknowledge the ping with which grpc-go estimates the bandwidth.
+ * Decides when to acknowledge the ping that grpc-go uses to estimate bandwidth (its BDP ping).
  *
- * <p>That client sends one after any data, unless its last is still open. It counts the bytes until
- * the acknowledgement, and enlarges its window if they nearly fill it. So on a quiet connection
- * each reply costs both sides one more packet and wake-up, and tells the client nothing. The
- * acknowledgement therefore waits until the connection has carried enough data to matter. The
- * client has no timeout for it; its keepalive pings have another payload, and are acknowledged at
- * once.
+ * <p>grpc-go sends this ping whenever it receives data and has none outstanding. It counts the
+ * bytes received until the acknowledgment, and enlarges its window if they nearly fill it. On a
+ * quiet connection, each response therefore costs both sides an extra packet and wakeup, and tells
+ * the client nothing. We delay the acknowledgment until the connection has carried enough data to
+ * matter. The client has no timeout for this ping. Its keepalive pings have a different payload,
+ * and are acknowledged immediately.
  */
 final class BandwidthProbe {
 
   static final long PAYLOAD = 0x02041010_090e0707L;
 
-  /** A quarter of the client's first window, which grows when two thirds of it are used. */
+  /** A quarter of the client's initial window, which grows once two thirds of it are used. */
   static final int DUE_BYTES = 16 << 10;
 
   private boolean open;
 
-  /** Data since the last acknowledgement. */
+  /** Data bytes sent since the last acknowledgment. */
   private long sentBytes;
 
-  /** Takes a ping, and returns whether its acknowledgement has to wait. */
+  /** Handles a ping, and returns whether its acknowledgment must be delayed. */
   boolean holds(long payload) {
     if (payload != PAYLOAD || open) {
       return false;
@@ -33,7 +33,8 @@ final class BandwidthProbe {
   }
 
   /**
-   * Counts data that is about to be sent, and returns whether an acknowledgement goes before it.
+   * Counts data that is about to be sent, and returns whether a delayed acknowledgment must be sent
+   * first.
    */
   boolean releasedBy(int bytes) {
     sentBytes += bytes;

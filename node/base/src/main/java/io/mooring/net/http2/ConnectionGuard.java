@@ -3,36 +3,35 @@ package io.mooring.net.http2;
 import io.netty.handler.codec.http2.Http2Exception;
 
 /**
- * Decides how much work and memory the client of a {@link ServerConnection} may cause. A method
- * ends the connection by throwing a connection error.
+ * Limits the work and memory that the client of a {@link ServerConnection} can cause. A method
+ * closes the connection by throwing a connection error.
  */
 public interface ConnectionGuard {
-  /** What a client may do, but not too often. */
+  /** Client actions that are allowed, but rate-limited. */
   enum Event {
-    /** The client has reset a stream before its response began. */
+    /** The client reset a stream before its response began. */
     UNANSWERED_CANCEL,
-    /** The server has reset a stream because the client broke a rule. */
+    /** The server reset a stream because the client violated the protocol. */
     MALFORMED_STREAM,
-    /** Settings, priorities, and frames without a meaning. */
+    /** SETTINGS and PRIORITY frames, and frames that have no effect. */
     CONTROL_FRAME,
-    /** Window updates, and frames for streams that have closed. */
+    /** Window updates, and frames for closed streams. */
     FLOW_CONTROL_FRAME
   }
 
-  /** Counts an event. */
   void count(Event event) throws Http2Exception;
 
   /**
-   * Counts a ping of the client.
+   * Counts a ping from the client.
    *
-   * @param hasStream whether a stream is open
-   * @param responded whether the client has got headers or data since the last ping
+   * @param hasStream whether any stream is open
+   * @param responded whether the client has received headers or data since its last ping
    */
   void ping(boolean hasStream, boolean responded) throws Http2Exception;
 
-  /** Returns whether there is memory for one more stream than those that are open. */
+  /** Returns whether there is memory for one more stream. */
   boolean admitStream(CharSequence path, int openStreams);
 
-  /** Called when a stream has closed, with the number of those that are left. */
+  /** Called after a stream closes, with the number of streams still open. */
   void streamClosed(int openStreams);
 }

@@ -6,30 +6,31 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out when a client has read all that was written to it. Megabytes can wait in the buffers of
- * sockets and proxies. If the server closes meanwhile, the client's next window update resets the
- * TCP connection, and they are lost.
+ * Detects when a client has read everything written to it. Megabytes can be buffered in sockets and
+ * proxies. If the server closes the connection too early, the client's next window update triggers
+ * a TCP reset and that data is lost.
  *
- * <p>The proof is the answer to a ping. Some clients never send it, such as a frozen one, and must
- * not delay every stop. So the wait is only as long as a slow client needs for the recent writes.
+ * <p>A ping acknowledgment confirms delivery. Some clients, such as frozen ones, never send it, and
+ * must not delay every shutdown. The wait is therefore limited to the time that a slow client would
+ * need to read the recent writes.
  */
 final class DeliveryCheck {
 
-  /** The wait for a client to which little has been written. */
+  /** The wait when little has been written to the client. */
   static final long MIN_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(150);
 
   private static final long MAX_WAIT_NS =
       TimeUnit.SECONDS.toNanos(ServerConnection.SHUTDOWN_SECONDS);
 
-  /** A slow client reads 100 kB a second. */
+  /** A slow client is assumed to read 100 kB per second. */
   private static final long NS_PER_BYTE = 10_000;
 
   private final EventExecutor executor;
 
-  /** When a slow client has read everything. */
+  /** The time by which a slow client will have read everything. */
   private long readByNs;
 
-  /** Payload of the last ping; those of the keepalive have 0. */
+  /** The payload of the last ping. Keepalive pings use 0. */
   private long pingData;
 
   private @Nullable Runnable then;
@@ -47,9 +48,9 @@ final class DeliveryCheck {
   }
 
   /**
-   * Adds a ping to the frames, and runs an action at its answer or when waiting is pointless.
+   * Writes a ping, and runs {@code action} when it is acknowledged or the wait expires.
    *
-   * @param limitNs the longest wait
+   * @param limitNs the maximum wait
    */
   void begin(FrameWriter frames, long limitNs, Runnable action) {
     frames.ping(++pingData, false);
@@ -58,7 +59,7 @@ final class DeliveryCheck {
     timer = executor.schedule(this::finish, Math.min(waitNs, limitNs), TimeUnit.NANOSECONDS);
   }
 
-  /** Takes the client's answer to any ping. */
+  /** Handles the client's acknowledgment of any ping. */
   void acknowledged(long data) {
     if (data == pingData) {
       finish();

@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects frames in one buffer, so that all replies of a turn cost one system call and, with TLS,
- * one record. It holds no memory while it is empty.
+ * Collects frames in one buffer, so that all responses from one event loop task need only one
+ * system call and, with TLS, one record. It holds no memory while empty.
  *
  * <pre>
  * | length, 3 | type | flags | stream, 4 | payload |
@@ -20,7 +20,7 @@ public final class FrameWriter {
   /** The largest payload that every receiver accepts. */
   static final int MAX_PAYLOAD_BYTES = Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
 
-  /** Sets the size of the table of headers to 0, which is within any limit that a client sets. */
+  /** Sets the HPACK dynamic table size to 0, which satisfies any limit that the client sets. */
   private static final int NO_HEADER_TABLE = 0x20;
 
   private static final int MIN_CAPACITY_BYTES = 512;
@@ -35,24 +35,24 @@ public final class FrameWriter {
   /**
    * Creates an empty writer.
    *
-   * @param onFirstFrame runs each time the writer ceases to be empty; arranges for a later {@link
-   *     #take}
+   * @param onFirstFrame runs whenever the writer becomes non-empty, and must schedule a later
+   *     {@link #take}
    */
   public FrameWriter(ByteBufAllocator allocator, Runnable onFirstFrame) {
     this.allocator = allocator;
     this.onFirstFrame = onFirstFrame;
   }
 
-  /** Bytes collected so far. */
+  /** Returns the number of bytes collected so far. */
   int size() {
     return buffer == null ? 0 : buffer.writerIndex();
   }
 
-  /** Returns the collected frames, which the caller must release; null if there are none. */
+  /** Returns the collected frames, which the caller must release, or null if there are none. */
   public @Nullable ByteBuf take() {
     ByteBuf frames = buffer;
     if (frames != null) {
-      // The next turn is probably like the last ones, and growing a buffer copies it.
+      // Size the next buffer like the recent ones, because growing a buffer copies it.
       capacityBytes =
           Math.min(MAX_CAPACITY_BYTES, Math.max(size() + MIN_CAPACITY_BYTES, capacityBytes / 2));
       buffer = null;

@@ -4,18 +4,18 @@ import java.io.ByteArrayOutputStream;
 import java.util.Map;
 
 /**
- * Encoded headers (RFC 7541). The encoding uses no table that changes, so a block is valid on every
- * connection at any time, and the usual ones are constants. Immutable.
+ * HPACK-encoded headers (RFC 7541). The encoding never uses the dynamic table, so a block is valid
+ * on any connection at any time, and common blocks can be constants. Immutable.
  *
  * <pre>
  * | 0 | length | name | length | value | 0 | …
  * </pre>
  */
 public final class HeaderBlock {
-  /** {@code :status 200}, field 8 of the static table. */
+  /** {@code :status 200}, entry 8 in the static table. */
   private static final int STATUS_OK = 0x80 | 8;
 
-  /** A length from this one up continues in the following bytes, seven bits in each. */
+  /** Lengths of at least this value continue in the following bytes, seven bits per byte. */
   private static final int LONG_LENGTH = 0x7f;
 
   final byte[] bytes;
@@ -27,7 +27,8 @@ public final class HeaderBlock {
   /**
    * Encodes headers.
    *
-   * @param namesAndValues in turn, with one char for each byte; names in lower case
+   * @param namesAndValues alternating names and values, with one char per byte; names must be lower
+   *     case
    */
   public static HeaderBlock of(String... namesAndValues) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -11,12 +11,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Decodes the headers of a connection's requests, and remembers those that repeat. Requests then
- * share one object, which must not be changed.
+ * Decodes a connection's request headers, and caches the blocks that repeat. Requests then share
+ * one headers object, which must not be modified.
  *
- * <p>A client that calls the same method again sends one byte for each header, its position in a
- * table. Such a block means the same until another kind of block changes the table. Calls with a
- * deadline have a new header each time, and are decoded in full.
+ * <p>When a client calls the same method again, it sends each header as a one-byte table index.
+ * Such a block decodes to the same headers until another kind of block modifies the table. Calls
+ * with a deadline have a new header each time, so they are decoded in full.
  */
 final class HeadersCache extends DefaultHttp2HeadersDecoder {
   private static final int MAX_BLOCKS = 4;
@@ -57,7 +57,10 @@ final class HeadersCache extends DefaultHttp2HeadersDecoder {
     return new LenientHeaders(numberOfHeadersGuess());
   }
 
-  /** Copies a block; returns whether it has only positions, which have the highest bit set. */
+  /**
+   * Copies a block, and returns whether it consists only of indexed fields, which have the high bit
+   * set.
+   */
   private boolean copyPositions(ByteBuf encoded, int length) {
     encoded.getBytes(encoded.readerIndex(), block, 0, length);
     for (int i = 0; i < length; i++) {

@@ -1,33 +1,36 @@
 package io.mooring.net.http2;
 
 /**
- * How many bytes a client may still send, on one stream or on a whole connection. Bytes leave the
- * window when they arrive, and return when the server has consumed them.
+ * The flow-control window for a stream or a whole connection: how many bytes the client may still
+ * send. The window shrinks as bytes arrive, and grows as the server consumes them.
  *
- * <p>An update costs a frame, so it waits until it at least doubles the window: with a window of 64
- * KiB, the client gets one for every 32 KiB.
+ * <p>Each update costs a frame, so it is deferred until it would at least double the remaining
+ * window. With a 64 KiB window, the client receives one update per 32 KiB.
  */
 final class ReceiveWindow {
-  /** The window as the client knows it. */
+  /** The window as the client sees it. */
   private int openBytes;
 
-  /** What the next update adds; negative after the window was made smaller. */
+  /** The increment for the next update. Negative after the window has been reduced. */
   private int creditBytes;
 
   ReceiveWindow(int bytes) {
     openBytes = bytes;
   }
 
-  /** Takes bytes that have arrived; returns what is left, which is negative if they did not fit. */
+  /**
+   * Accounts for received bytes. Returns the remaining window, which is negative if they exceeded
+   * it.
+   */
   int take(int bytes) {
     openBytes -= bytes;
     return openBytes;
   }
 
   /**
-   * Returns consumed bytes, or changes the size of the window.
+   * Credits consumed bytes to the window, or resizes it.
    *
-   * @return the update that the caller must send now, or 0
+   * @return the window increment that the caller must send now, or 0 for none
    */
   int give(int bytes) {
     creditBytes += bytes;

@@ -39,52 +39,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The server's end of an HTTP/2 connection, from the moment at which both sides have sent their
- * first settings. It opens a {@link ServerStream} for each request, and sends the frames of all
- * streams together after the current task of the event loop.
+ * The server side of an HTTP/2 connection, after both sides have sent their initial settings. It
+ * opens a {@link ServerStream} for each request, and flushes the frames of all streams together
+ * after the current event loop task.
  *
- * <p>Streams with more to send take turns, one frame each, so a small response passes a large one.
- * Priorities are ignored, as RFC 9113 allows.
+ * <p>Streams with queued data are served round-robin, one frame at a time, so a small response can
+ * overtake a large one. Priorities are ignored, as RFC 9113 allows.
  *
  * <pre>
- *   OPEN        until shutDown
- *   ANNOUNCED   a first GOAWAY is sent; streams that were already on their way are still served
- *   DRAINING    the client has seen it; a second GOAWAY names the last stream
- *   LINGERING   all streams have ended; the server reads on until the client has read everything
- *   CLOSED      also after an error, when the client has left, and 7 s after shutDown
+ *   OPEN        until shutDown is called
+ *   ANNOUNCED   the first GOAWAY is sent; streams already in flight are still accepted
+ *   DRAINING    the client has seen it; a second GOAWAY identifies the last stream
+ *   LINGERING   all streams have closed; the server keeps reading until the client has read everything
+ *   CLOSED      also after an error, when the client disconnects, or 7 s after shutDown
  * </pre>
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 public final class ServerConnection extends ByteToMessageDecoder {
   private static final Logger LOG = LoggerFactory.getLogger(ServerConnection.class);
 
-  /** Streams that are still open this long after {@link #shutDown} are cut off, as in etcd. */
+  /** Streams still open this long after {@link #shutDown} are aborted, as in etcd. */
   public static final long SHUTDOWN_SECONDS = 7;
 
-  /** Longest time between the two GOAWAY frames of a shutdown, as in gRPC. */
+  /** Maximum time between the two GOAWAY frames of a shutdown, as in gRPC. */
   private static final long ANNOUNCEMENT_SECONDS = 5;
 
-  /** Time in which a client may read why its connection ends. */
+  /** Time for the client to read the error before its connection is closed. */
   private static final long FAREWELL_SECONDS = 1;
 
-  /** Frames go to the socket when this much is collected. */
+  /** Frames are flushed to the socket once this many bytes have accumulated. */
   private static final int WRITE_BYTES = 96 << 10;
 
-  /** Waiting frames that one task sends. Then the event loop looks after other connections. */
+  /** Maximum queued frames sent per task, after which the event loop serves other connections. */
   private static final int FRAMES_PER_TASK = 128;
 
-  /** Acknowledgements and resets that may pile up for a client that sends and does not read. */
+  /**
+   * Maximum acknowledgments and resets queued for a client that keeps sending but does not read.
+   */
   private static final int MAX_UNREAD_CONTROL_FRAMES = 10_000;
 
   private static final HeaderBlock HEADERS_TOO_LARGE = HeaderBlock.of(":status", "431");
 
   /**
-   * What the two sides have announced so far.
+   * The settings that both sides have advertised so far.
    *
-   * @param maxStreams streams that the client may have open
-   * @param receiveWindowBytes the server's initial window of a stream, at most 65,535
-   * @param connectionWindowBytes the server's window of the connection
-   * @param sendWindowBytes the client's initial window of a stream
+   * @param maxStreams the maximum number of streams that the client may have open
+   * @param receiveWindowBytes the server's initial stream window, at most 65,535
+   * @param connectionWindowBytes the server's connection window
+   * @param sendWindowBytes the client's initial stream window
    */
   public record Settings(
       int maxStreams, int receiveWindowBytes, int connectionWindowBytes, int sendWindowBytes) {}
@@ -111,10 +113,10 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private final BandwidthProbe probe = new BandwidthProbe();
   private final Map<Integer, ServerStream> streams = new HashMap<>();
 
-  /** Streams with frames to send, in the order of their turns. */
+  /** Streams with frames to send, in round-robin order. */
   private final ObjectLinkedOpenHashSet<ServerStream> ready = new ObjectLinkedOpenHashSet<>(2);
 
-  /** Streams whose turn found the window of the connection closed. They go first when it opens. */
+  /** Streams blocked on the connection's send window. They go first when it reopens. */
   private final ObjectLinkedOpenHashSet<ServerStream> stalled = new ObjectLinkedOpenHashSet<>(2);
 
   @SuppressWarnings("NullAway.Init") // set by handlerAdded
@@ -123,7 +125,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private State state = State.OPEN;
   private int lastStreamId;
 
-  /** The last stream that is served; a GOAWAY frame names it. */
+  /** The last accepted stream, which is reported in GOAWAY frames. */
   private int lastAcceptedId;
 
   private long sendWindow = DEFAULT_WINDOW_SIZE;
@@ -133,9 +135,10 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private boolean respondedSincePing;
 
   /**
-   * Creates the handler, which the caller adds to the channel's pipeline.
+   * Creates the handler, which the caller must add to the channel's pipeline.
    *
-   * @param requests takes each new stream with its headers, which have a method and a path
+   * @param requests receives each new stream and its headers, which always include a method and a
+   *     path
    */
   public ServerConnection(
       Channel channel,
@@ -183,10 +186,10 @@ public final class ServerConnection extends ByteToMessageDecoder {
     try {
       reader.readFrame(context, in, receiver);
     } catch (Http2Exception.StreamException e) {
-      reader.close(); // forgets a block of headers that has failed; the reader stays usable
+      reader.close(); // discards the failed header block; the reader remains usable
       int id = e.streamId();
       if (id > lastStreamId && id % 2 == 1) {
-        lastStreamId = id; // its headers were malformed, and its data may follow
+        lastStreamId = id; // its headers were malformed, but its data may still arrive
         if (e instanceof Http2Exception.HeaderListSizeException) {
           controlFrame().headers(id, HEADERS_TOO_LARGE, true);
         }
@@ -207,14 +210,12 @@ public final class ServerConnection extends ByteToMessageDecoder {
     }
   }
 
-  /** What a client may send on a new stream before it is read. */
+  /** Returns how much a client may send on a new stream before the server reads from it. */
   public int streamWindowBytes() {
     return settings.receiveWindowBytes();
   }
 
-  /**
-   * Lets the client send more bytes on all streams together, or fewer if the number is negative.
-   */
+  /** Extends the connection's receive window, or shrinks it if {@code bytes} is negative. */
   public void extendWindow(int bytes) {
     int update = receiveWindow.give(bytes);
     if (update > 0 && state != State.CLOSED) {
@@ -272,7 +273,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
       }
     }
 
-    /** Trailers end a request. No service reads their fields. */
+    /** Trailers end a request. Their fields are ignored, because no service uses them. */
     private void onTrailers(int id, Http2Headers headers, boolean last) throws Http2Exception {
       ServerStream stream = streams.get(id);
       if (stream == null && headers.method() != null) {
@@ -316,16 +317,17 @@ public final class ServerConnection extends ByteToMessageDecoder {
         if (last) {
           stream.endRequest();
         }
-        stream.consumed(padding); // also sends an update that this frame has made due
+        stream.consumed(padding); // also sends any window update that is now due
         stream.deliver(data);
       }
       return bytes;
     }
 
     /**
-     * Whether the client has not opened a stream yet. RFC 9113 forbids data, resets and window
-     * updates on such a stream, but gRPC's C core resets a call that is canceled before its headers
-     * are sent. Like grpc-go, the server ignores these frames, as it does on a closed stream.
+     * Returns whether the stream is idle, meaning that the client has not opened it. RFC 9113
+     * forbids data, resets and window updates on an idle stream, but gRPC's C core resets a call
+     * that is canceled before its headers are sent. Like grpc-go, we ignore these frames, as we do
+     * on a closed stream.
      */
     private boolean isIdle(int id) {
       return id > lastStreamId || id % 2 == 0;
@@ -380,7 +382,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
     @Override
     public void onPingRead(ChannelHandlerContext unused, long data) throws Http2Exception {
-      // As in etcd, even a ping that ends the connection is acknowledged.
+      // As in etcd, acknowledge even a ping that causes the connection to be closed.
       if (!probe.holds(data)) {
         controlFrame().ping(data, true);
       }
@@ -431,7 +433,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   // Sending
 
-  /** Sends a ping, which a living client answers. */
+  /** Sends a keepalive ping. */
   public void ping() {
     controlFrame().ping(0, false);
   }
@@ -440,14 +442,17 @@ public final class ServerConnection extends ByteToMessageDecoder {
     return channel;
   }
 
-  /** Returns the IP address of the client; empty over a Unix socket. */
+  /** Returns the client's IP address, or an empty string for a Unix socket. */
   public String clientAddress() {
     return channel.remoteAddress() instanceof InetSocketAddress from
         ? NetUtil.toAddressString(from.getAddress())
         : "";
   }
 
-  /** Returns whether the socket takes more. Writes what is collected if that is much. */
+  /**
+   * Returns whether the socket can accept more data, after flushing if enough frames have
+   * accumulated.
+   */
   boolean writable() {
     if (frames.size() >= WRITE_BYTES) {
       writeFrames();
@@ -477,7 +482,9 @@ public final class ServerConnection extends ByteToMessageDecoder {
     return frames.data(id, length, last);
   }
 
-  /** Returns the writer for one frame that cannot wait for the socket. */
+  /**
+   * Returns the writer for a single frame that must be queued even if the socket is not writable.
+   */
   FrameWriter controlFrame() {
     if (!channel.isWritable()) {
       unreadControlFrames++;
@@ -520,7 +527,8 @@ public final class ServerConnection extends ByteToMessageDecoder {
     } catch (RuntimeException e) {
       failUnexpectedly(e);
     }
-    // While the socket is full, frames share one buffer; separate writes would each hold one.
+    // While the socket is full, keep appending to one buffer; separate writes would each retain
+    // their own.
     if (channel.isWritable() || state != State.OPEN) {
       writeFrames();
     }
@@ -563,7 +571,10 @@ public final class ServerConnection extends ByteToMessageDecoder {
     }
   }
 
-  /** Sends the client away, and closes the connection when it has read all responses. */
+  /**
+   * Starts a graceful shutdown: sends GOAWAY, and closes the connection once the client has read
+   * all responses.
+   */
   public void shutDown() {
     if (state == State.OPEN) {
       state = State.ANNOUNCED;
@@ -580,7 +591,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     scheduleSend();
   }
 
-  /** Ends all streams and the connection with one of HTTP/2's error codes. */
+  /** Aborts all streams and closes the connection with an HTTP/2 error code. */
   public void fail(long errorCode, String reason) {
     if (state != State.CLOSED) {
       frames.goAway(lastAcceptedId, errorCode, reason);

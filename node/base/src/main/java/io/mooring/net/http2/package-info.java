@@ -1,7 +1,7 @@
 /**
- * The streams of HTTP/2 connections from clients (RFC 9113). Netty parses the frames and
- * decompresses the headers; this package keeps the streams and their flow-control windows, and
- * writes all frames of a turn into one buffer.
+ * HTTP/2 streams for client connections (RFC 9113). Netty parses the frames and decompresses the
+ * headers. This package manages the streams and their flow-control windows, and writes all frames
+ * from one event loop task to a single buffer. Start with {@link ServerConnection}.
  *
  * <pre>
  * socket - TLS - {@link ServerConnection} - {@code StreamRelay} - Vert.x: pages, JSON gateway
@@ -9,10 +9,10 @@
  *                  {@link ServerStream}: gRPC
  * </pre>
  *
- * <p>The streams of Netty and Vert.x would do the same, with a promise and several buffers for each
- * frame. That would be most of the processor time of a small call.
+ * <p>Netty's and Vert.x's own streams allocate a promise and several buffers per frame, which would
+ * account for most of a small call's CPU time.
  *
- * <p>Everything here is confined to the event loop of its connection, and knows nothing of gRPC.
+ * <p>Everything here is confined to its connection's event loop, and is independent of gRPC.
  *
  * <p>Internal: not a supported API.
  */
