@@ -28,24 +28,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts old revisions automatically while this member leads, with etcd's two modes:
+ * Compacts old revisions automatically while this member is the leader. It supports etcd's two
+ * modes:
  *
  * <ul>
- *   <li>Periodic, for a retention time. The revision is sampled every tenth of min(retention, 1 h).
- *       The first compaction runs after one retention time, later ones every min(retention, 1 h).
- *       Each compacts to the revision of one retention time ago. With a retention of 10 h, the
- *       first runs after 10 h and the next ones every hour.
- *   <li>By revision, for a number of revisions to keep. Every 5 minutes it compacts to the current
+ *   <li>Periodic mode retains a time span. The revision is sampled every tenth of min(retention, 1
+ *       h). The first compaction runs after one retention period, and later ones every
+ *       min(retention, 1 h). Each compacts to the revision that was current one retention period
+ *       ago. With a retention of 10 h, the first runs after 10 h and the rest run hourly.
+ *   <li>Revision mode retains a number of revisions. Every 5 minutes it compacts to the current
  *       revision minus that number.
  * </ul>
  *
- * <p>With a {@link HistoryBudget} it also compacts whenever the history no longer fits, in either
- * mode or without a retention.
+ * <p>With a {@link HistoryBudget}, it also compacts whenever the history no longer fits, in either
+ * mode and even if no retention is set.
  *
- * <p>With a {@link SampleFile}, the retention time goes on after a restart, and does not begin
- * again.
+ * <p>With a {@link SampleFile}, the retention period continues across restarts instead of starting
+ * over.
  *
- * <p>A revision is not compacted twice. Failures are logged and tried again. Runs on the background
+ * <p>No revision is compacted twice. Failures are logged and retried. Runs on the background event
  * loop.
  */
 public final class AutoCompaction {
@@ -55,10 +56,15 @@ public final class AutoCompaction {
   private static final long REVISION_INTERVAL_NS = TimeUnit.MINUTES.toNanos(5);
   private static final int SAMPLES_PER_INTERVAL = 10;
 
-  /** Interval between checks of the space, as for the alarm that they prevent. */
+  /**
+   * Interval between space checks. It matches the interval of the space alarm that they prevent.
+   */
   static final long SPACE_INTERVAL_NS = 100_000_000;
 
-  /** On a short disk, admission first reads all the history that a compaction keeps. */
+  /**
+   * Generous, because when disk space is low, admission control first reads all the history that
+   * the compaction retains.
+   */
   private static final long SPACE_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(10);
 
   private final Loop loop;
@@ -68,25 +74,25 @@ public final class AutoCompaction {
   private final long memberId;
   private final boolean periodic;
 
-  /** Nanoseconds in periodic mode, a number of revisions otherwise; 0 for none. */
+  /** Nanoseconds in periodic mode, or a number of revisions in revision mode; 0 if not set. */
   private final long retention;
 
   private final ArrayDeque<Long> samples = new ArrayDeque<>();
   private @Nullable SampleFile file;
   private long lastCompactionNs;
 
-  /** Shortest time from the last compaction to the next. */
+  /** Minimum time between the last compaction and the next. */
   private long pauseNs;
 
   private long lastRevision;
 
-  /** The end of the last interval that has had its check. */
+  /** End of the last interval that was checked. */
   private long checkedNs;
 
-  /** The revision when the clock was last read. */
+  /** The store's revision when the clock was last read. */
   private long seenRevision;
 
-  /** The compaction and the saving of the last check. */
+  /** Completes when the last check has finished compacting and saving its samples. */
   private Future<?> checking = Future.succeededFuture();
 
   private @Nullable HistoryReach reach;
@@ -95,7 +101,7 @@ public final class AutoCompaction {
   private final LogThrottle spaceWarnings = new LogThrottle(TimeUnit.SECONDS.toNanos(10));
   private final LongAdder spaceCompactions = new LongAdder();
 
-  /** The term in which a check of the space is under way; 0 for none. */
+  /** The term of the space check in progress; 0 if there is none. */
   private long checkingInTerm;
 
   private boolean stopped;
@@ -117,7 +123,7 @@ public final class AutoCompaction {
     this.retention = retention;
   }
 
-  /** Keeps the history of a retention time. */
+  /** Creates a schedule that retains {@code retentionNs} of history. */
   public static AutoCompaction periodic(
       Loop loop,
       Clock clock,
@@ -128,7 +134,7 @@ public final class AutoCompaction {
     return new AutoCompaction(loop, clock, consensus, proposals, memberId, true, retentionNs);
   }
 
-  /** Keeps a number of revisions; with 0, all of them. */
+  /** Creates a schedule that retains the given number of revisions, or all of them if it is 0. */
   public static AutoCompaction byRevision(
       Loop loop,
       Clock clock,
@@ -139,26 +145,29 @@ public final class AutoCompaction {
     return new AutoCompaction(loop, clock, consensus, proposals, memberId, false, revisions);
   }
 
-  /** Also drops the oldest history when it does not fit. Call it before {@link #start}. */
+  /** Also compacts the oldest history when it exceeds the budget. Call before {@link #start}. */
   public AutoCompaction within(HistoryBudget budget) {
     spaceTimer = new Periodic(loop, SPACE_INTERVAL_NS, () -> checkSpace(budget));
     return this;
   }
 
-  /** Passes on what it knows of the age of the history. Call it before {@link #start}. */
+  /**
+   * Reports restored samples and space-based compactions to {@code historyReach}. Call before
+   * {@link #start}.
+   */
   public AutoCompaction reportingTo(HistoryReach historyReach) {
     reach = historyReach;
     return this;
   }
 
-  /** Returns how often this member has compacted for lack of space. Any thread. */
+  /** Returns the number of times this member has compacted to free space. Any thread. */
   public long spaceCompactions() {
     return spaceCompactions.sum();
   }
 
   /**
-   * Keeps the samples in a file, if the retention time is an hour or more. A shorter one passes
-   * between any two restarts, and would need frequent writes. Call it before {@link #start}.
+   * Persists the samples in a file if the retention is at least an hour. A shorter retention
+   * elapses between restarts anyway, and would need frequent writes. Call before {@link #start}.
    */
   public AutoCompaction savingTo(SampleFile samplesAcrossRestarts) {
     if (periodic && retention >= HOUR_NS) {
@@ -182,7 +191,8 @@ public final class AutoCompaction {
           if (reach != null) {
             reach.restore(restored, intervalNs());
           }
-          // A restart adds no sample, or a member that restarts often would age its history.
+          // Don't sample on restart, or frequent restarts would make the history seem older than it
+          // is.
           if (samples.isEmpty()) {
             sample();
           }
@@ -209,10 +219,10 @@ public final class AutoCompaction {
   }
 
   /**
-   * Does what is due without waiting for the timer, as a test asks for. Any thread.
+   * Runs any check that is due without waiting for the timer. For tests. Any thread.
    *
-   * @param caller the loop on which the future completes
-   * @return completes when a compaction that is due has ended, successfully or not
+   * @param caller the event loop on which the future completes
+   * @return completes once any compaction that is due has finished, successfully or not
    */
   public Future<Void> settled(Loop caller) {
     Promise<Void> done = caller.promise();
@@ -252,7 +262,10 @@ public final class AutoCompaction {
     }
   }
 
-  /** After a pause or a jump of the clock, many intervals have ended. Only the last is checked. */
+  /**
+   * Runs a check if an interval has elapsed. If several have, as after a pause or a clock jump,
+   * only the last is checked.
+   */
   private void checkIfDue() {
     long intervals = (clock.nowNs() - checkedNs) / intervalNs();
     if (retention > 0 && intervals > 0) {
@@ -303,7 +316,10 @@ public final class AutoCompaction {
                 LOG.warn("automatic compaction to revision {} failed: {}", revision, text(cause)));
   }
 
-  /** A check of an earlier term may wait for long, and does not hold up those of this one. */
+  /**
+   * Runs at most one space check at a time per term. A check from an earlier term can take a long
+   * time, so it must not block those of the current term.
+   */
   private void checkSpace(HistoryBudget budget) {
     RaftStatus raft = consensus.status();
     if (stopped || raft.leaderId() != memberId) {
@@ -329,8 +345,9 @@ public final class AutoCompaction {
   }
 
   /**
-   * An engine copies what is replaced after the revision. If a disk has no space for that, half of
-   * the remaining revisions go too, and so on: a compaction to the newest one copies nothing.
+   * Compacts to free space. During a compaction, an engine copies the versions that are overwritten
+   * after the target revision. If a disk has no room for the copies, this retries with a target
+   * halfway to the current revision, and so on. Compacting to the current revision copies nothing.
    */
   private Future<Void> compactForSpace(Drop drop) {
     long revision = drop.revision();

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the state of the cluster: which member leads, how long there was no leader and why, and how
- * the members change. Every 100 ms it compares the state with the last one, so many changes in a
- * short time cost only a few lines. Runs on the background loop.
+ * Logs the state of the cluster: leader changes, the duration and cause of leaderless periods, and
+ * membership changes. It polls the state every 100 ms, so a burst of changes produces only a few
+ * lines. Runs on the background event loop.
  */
 public final class ClusterReporter {
 
@@ -28,17 +28,17 @@ public final class ClusterReporter {
 
   static final long CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** An election among healthy members is shorter than this, and causes no warning. */
+  /** Longer than an election among healthy members, which should not cause a warning. */
   static final long WARN_AFTER_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** After a start the members have to connect first, and then to elect a leader. */
+  /** At startup, the members need time to connect before they can elect a leader. */
   static final long WARN_AFTER_START_NS = TimeUnit.SECONDS.toNanos(3);
 
   static final long REPEAT_WARNING_NS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * The intervals between warnings grow up to this one, so that a cluster that is down for days
-   * does not fill the log.
+   * Maximum interval between warnings. The interval grows so that a cluster that is down for days
+   * does not flood the server log.
    */
   static final long MAX_REPEAT_WARNING_NS = TimeUnit.MINUTES.toNanos(10);
 
@@ -60,15 +60,15 @@ public final class ClusterReporter {
   private long nextWarningNs;
   private boolean warned;
 
-  /** The members as last logged; null until {@link #serving}. */
+  /** The membership as last logged; null until {@link #serving} is called. */
   private @Nullable MemberTable reportedMembers;
 
   /**
-   * Prepares the reports; nothing runs before {@link #start}.
+   * Creates a reporter, which is idle until {@link #start}.
    *
-   * @param names the members' names in messages
-   * @param failedCalls number of client calls since the start that failed because of the server, or
-   *     ran out of time
+   * @param names formats member names for log messages
+   * @param failedCalls the number of client requests since startup that timed out or failed with a
+   *     server error
    */
   public ClusterReporter(
       Loop loop,
@@ -86,15 +86,15 @@ public final class ClusterReporter {
     this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
   }
 
-  /** Starts to report leaders. Any thread. */
+  /** Starts reporting leader changes. Any thread. */
   public void start() {
     loop.execute(() -> leaderLost(loop.nowNs(), WARN_AFTER_START_NS));
     timer.start();
   }
 
   /**
-   * Logs the members, and from now on their changes. Called when this member has replayed the older
-   * changes. Any thread.
+   * Logs the current membership and starts reporting changes to it. Called once this member has
+   * replayed the earlier changes. Any thread.
    */
   public void serving() {
     loop.execute(
@@ -109,7 +109,7 @@ public final class ClusterReporter {
         });
   }
 
-  /** Stops the reports. Any thread. */
+  /** Stops reporting. Any thread. */
   public void stop() {
     timer.stop();
   }
@@ -157,8 +157,8 @@ public final class ClusterReporter {
   }
 
   /**
-   * Returns how many members are reachable, and which are missing. An operator has to bring those
-   * back, unless a quorum is reachable and the cause is another one.
+   * Describes how many voting members are reachable, and names those that are not. The operator has
+   * to bring them back, unless a quorum is reachable and the cause lies elsewhere.
    */
   private String reachableMembers() {
     MemberTable members = consensus.view().members();

@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Decides how much history fits, for {@link AutoCompaction}. Sizes are those of keys and values,
- * which are the same on every engine.
+ * Decides for {@link AutoCompaction} how much history fits in the store. Sizes count the bytes of
+ * keys and values, so they are the same on every engine.
  *
  * <pre>
  *   0                                                          limit of the fullest member
@@ -26,34 +26,40 @@ import java.util.function.Supplier;
  *               |------------------- budget ------------------------|
  * </pre>
  *
- * <p>When the history reaches the margin, its oldest part is dropped: the excess, and one step. The
- * margin takes the writes that arrive until all engines have freed that part, which a backup or a
- * slow watcher can delay. Since both are parts of the budget, a store that is nearly full of live
- * data still keeps recent history.
+ * <p>When the history grows into the margin, its oldest part is compacted: the excess plus one
+ * step. The margin absorbs the writes that arrive until every engine has reclaimed that space,
+ * which a backup or a slow watcher can delay. The step and the margin are both fractions of the
+ * budget, so a store that is nearly full of live data still retains recent history.
  *
- * <p>History is dropped only where that lets a write fit: after a put, or to end NOSPACE. So what a
- * mistaken delete has removed can still be reverted.
+ * <p>History is compacted only to make room for writes: after a put, or to clear NOSPACE. An
+ * accidental delete can therefore still be reverted.
  *
- * <p>Confined to the background loop, except for {@link #historyShare}.
+ * <p>Confined to the background event loop, except for {@link #historyShare}.
  */
 public final class HistoryBudget {
 
-  /** A compaction that is needed, and the limit that calls for it. */
+  /** A required compaction, and the limit that requires it. */
   record Drop(long revision, StoreLimit limit) {}
 
-  /** The step, and the smallest margin, are this part of the budget. */
+  /** The step and the minimum margin are each the budget divided by this. */
   private static final int STEP_PART = 8;
 
-  /** A margin for a burst that begins without warning, but at most a quarter of the budget. */
+  /** Margin for a sudden burst of writes, capped at a quarter of the budget. */
   private static final long BURST_BYTES = 64 << 20;
 
-  /** No margin is reached below half of the limit, so reading begins at this part of it. */
+  /**
+   * The history is measured only once the store reaches the limit divided by this. That is early
+   * enough, because the margin never starts below half of the limit.
+   */
   private static final int READ_FROM_PART = 3;
 
-  /** Once this part of the store is known to be history, a decision need not wait for the rest. */
+  /**
+   * Once the measured history reaches the store size divided by this, a decision need not wait for
+   * the rest to be measured.
+   */
   private static final int ENOUGH_PART = 4;
 
-  /** How long a decision waits for the engine to complete a compaction of unknown size. */
+  /** Maximum time that a decision waits for the engine to finish a compaction of unknown size. */
   private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(10);
 
   private final Loop loop;
@@ -64,24 +70,27 @@ public final class HistoryBudget {
   private final RecentWrites recent = new RecentWrites();
   private final HistorySizes sizes = new HistorySizes();
 
-  /** When {@link #sizes} began at the compact revision. */
+  /** When {@link #sizes} last restarted from the compact revision. */
   private long restartedNs;
 
-  /** As of the check before: an engine's size may fall a moment later than this rises. */
+  /**
+   * The engine's reclaimed revision as of the previous check. The current value isn't used, because
+   * it may advance shortly before the engine's size drops.
+   */
   private long reclaimedRevision;
 
-  /** Whether there was a put since the history was last found to fit. */
+  /** Whether a put has been applied since the history was last found to fit. */
   private boolean grown;
 
   private boolean behind;
   private volatile double historyShare;
 
   /**
-   * Creates a budget, which reads nothing while the store is far from its limit.
+   * Creates a budget. It reads no history while the store is far from its limit.
    *
-   * @param limit returns that of the member which is full first, given the size of the live data;
-   *     never blocks
-   * @param putBytes returns the keys and values of all puts so far
+   * @param limit given the size of the live data, returns the limit of the member that fills up
+   *     first; must not block
+   * @param putBytes returns the total key and value bytes of all puts so far
    */
   public HistoryBudget(
       Loop loop,
@@ -97,20 +106,23 @@ public final class HistoryBudget {
   }
 
   /**
-   * Returns the part of the store that is history, from 0 to 1. It is 0 unless this member leads,
-   * and the store is near enough to a limit for its history to be measured. Any thread.
+   * Returns the fraction of the store that is history, from 0 to 1. Returns 0 unless this member is
+   * the leader and the store is close enough to a limit for its history to be measured. Any thread.
    */
   public double historyShare() {
     return historyShare;
   }
 
-  /** Notes that another member decides now. */
+  /**
+   * Keeps tracking the write rate while another member is the leader. Called instead of {@link
+   * #check}.
+   */
   void follow() {
     grown = recent.sample(loop.nowNs(), putBytes.getAsLong());
     historyShare = 0;
   }
 
-  /** Returns the compaction that is needed, if any. One call at a time. */
+  /** Returns the required compaction, if any. Calls must not overlap. */
   Future<Optional<Drop>> check() {
     grown |= recent.sample(loop.nowNs(), putBytes.getAsLong());
     MvccEngine engine = view.get().engine().base();
@@ -129,7 +141,7 @@ public final class HistoryBudget {
         .map(slice -> decide(slice, reclaimed));
   }
 
-  /** Whether the last check has left changes unread, so that the next one should follow at once. */
+  /** Whether the last check left changes unread, in which case the next should run immediately. */
   boolean isBehind() {
     return behind;
   }
@@ -143,8 +155,8 @@ public final class HistoryBudget {
     }
     EngineState state = slice.state();
     long historyBytes = sizes.bytesAfter(state.compactRevision());
-    // What is compacted and not yet freed is not live either. Unread history counts as live, which
-    // can only make the part that is dropped smaller.
+    // History that is compacted but not yet reclaimed isn't live data either. Unread history counts
+    // as live, which can only reduce the amount that is compacted.
     long deadBytes = Math.min(state.logicalBytes(), sizes.bytesAfter(reclaimed));
     long liveBytes = state.logicalBytes() - deadBytes;
     historyShare = (double) deadBytes / Math.max(1, state.logicalBytes());
@@ -165,19 +177,25 @@ public final class HistoryBudget {
     if (fits || !(grown || endsAlarm(fullest, budgetBytes))) {
       return Optional.empty();
     }
-    recent.forgetLive(); // writes need the space after all, and so the whole margin
+    recent.forgetLive(); // writes do need the space, so restore the full margin
     long dropBytes = excessBytes + budgetBytes / STEP_PART;
     return Optional.of(
         new Drop(sizes.revisionThatFrees(dropBytes, state.compactRevision()), fullest));
   }
 
-  /** On the heap, history of few bytes may take much space, so its loss is always worth a try. */
+  /**
+   * Whether a compaction could clear NOSPACE. On the heap, even a small history can use a lot of
+   * memory, so compacting is always worth trying.
+   */
   private boolean endsAlarm(StoreLimit fullest, long budgetBytes) {
     return view.get().alarms().noSpace()
         && (budgetBytes > 0 || fullest.kind() == StoreLimit.Kind.HEAP);
   }
 
-  /** A delete enlarges the budget, but must not move the margin into the history that undoes it. */
+  /**
+   * Sizes the margin from the recent peak of live data. A delete enlarges the budget, but the
+   * margin must not grow into the history that is needed to revert that delete.
+   */
   private long marginBytes(StoreLimit fullest, long liveBytes) {
     long budgetBytes = Math.max(0, fullest.bytes() - Math.max(liveBytes, recent.mostLiveBytes()));
     long forBurst = Math.min(BURST_BYTES, budgetBytes / 4);

@@ -4,9 +4,9 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * What operators see of the history, in the metrics and in the console. Any thread.
+ * History statistics for the metrics and the console. Any thread.
  *
- * @param bySpace whether this member drops history for space when it leads
+ * @param bySpace whether this member compacts to free space when it is the leader
  * @param reachSeconds see {@link HistoryReach#seconds}
  * @param share see {@link HistoryBudget#historyShare}
  * @param spaceCompactions see {@link AutoCompaction#spaceCompactions}

@@ -11,24 +11,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * How far back in time the history reaches. Revisions carry no time, so each member notes when it
- * has seen them. The result is a lower bound: of the time before its start a member knows only what
- * the {@link SampleFile} has.
+ * Tracks the age of the oldest retained history. Revisions have no timestamps, so each member
+ * records when it saw them. The result is a lower bound, because a member knows nothing about the
+ * time before its startup except what is in the {@link SampleFile}.
  *
- * <p>Raises a danger while space leaves so little history that a watcher which loses its connection
- * cannot resume. Confined to the background loop, except for {@link #seconds}.
+ * <p>Raises a health warning while space-based compaction leaves so little history that a
+ * disconnected watcher cannot resume. Confined to the background event loop, except for {@link
+ * #seconds}.
  */
 public final class HistoryReach {
 
   private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The time that a client may need to notice a dead member, and to watch at another one. */
+  /** Time that a client may need to detect a dead member and resume its watch on another. */
   static final long RECONNECT_NS = TimeUnit.SECONDS.toNanos(15);
 
-  /** Samples may be this part of their age apart, so that a year takes about a thousand. */
+  /**
+   * Samples may be as far apart as their age divided by this, so a year takes about a thousand
+   * samples.
+   */
   private static final int PRECISION = 32;
 
-  /** The revision was the newest one at that time. */
+  /** The revision that was current at a given time. */
   private record Sample(long revision, long atNs) {}
 
   private final Clock clock;
@@ -36,15 +40,15 @@ public final class HistoryReach {
   private final Dangers.Danger danger;
   private final Periodic timer;
 
-  /** The oldest first; never changed, only replaced. */
+  /** Oldest first. The list is replaced, never modified. */
   private volatile List<Sample> samples = List.of();
 
-  /** The revision to which this member has last compacted for space; 0 for none. */
+  /** Target revision of this member's last space-based compaction; 0 if there was none. */
   private long droppedTo;
 
   private long droppedNs;
 
-  /** Prepares the samples; nothing runs before {@link #start}. */
+  /** Creates a tracker, which is idle until {@link #start}. */
   public HistoryReach(Loop loop, Clock clock, Supplier<View> view, Dangers dangers) {
     this.clock = clock;
     this.view = view;
@@ -52,17 +56,17 @@ public final class HistoryReach {
     this.timer = new Periodic(loop, INTERVAL_NS, this::sample);
   }
 
-  /** Starts to sample. Any thread. */
+  /** Starts sampling. Any thread. */
   public void start() {
     timer.start();
   }
 
-  /** Stops. Any thread. */
+  /** Stops sampling. Any thread. */
   public void stop() {
     timer.stop();
   }
 
-  /** Returns for how many seconds back all revisions can be read, at least. Any thread. */
+  /** Returns a lower bound on how many seconds of history are readable. Any thread. */
   public double seconds() {
     return reachNs(view.get().compactRevision()) / 1e9;
   }
@@ -75,7 +79,7 @@ public final class HistoryReach {
         .orElse(0L);
   }
 
-  /** Takes the revisions that an earlier run has sampled at an interval, the oldest first. */
+  /** Adds the revisions that a previous run sampled every {@code intervalNs}, oldest first. */
   void restore(List<Long> revisions, long intervalNs) {
     long lastNs = samples.isEmpty() ? clock.nowNs() : samples.get(0).atNs;
     List<Sample> all = new ArrayList<>();
@@ -86,7 +90,7 @@ public final class HistoryReach {
     samples = all;
   }
 
-  /** Notes that this member has compacted to a revision for lack of space. */
+  /** Records that this member compacted to {@code revision} to free space. */
   void dropped(long revision) {
     droppedTo = revision;
     droppedNs = clock.nowNs();
@@ -104,7 +108,7 @@ public final class HistoryReach {
     judge();
   }
 
-  /** Leaves out each sample whose neighbours are close enough to each other. */
+  /** Omits each sample whose two neighbors are close enough to each other. */
   private static List<Sample> thinned(List<Sample> all, long nowNs) {
     List<Sample> kept = new ArrayList<>();
     for (int i = 0; i < all.size(); i++) {
@@ -120,7 +124,10 @@ public final class HistoryReach {
     return kept;
   }
 
-  /** The reach grows between two compactions, so it must double before the danger is over. */
+  /**
+   * Raises or clears the health warning. The history grows between compactions, so it must reach
+   * twice the threshold before the warning clears.
+   */
   private void judge() {
     long compactRevision = view.get().compactRevision();
     boolean known = !samples.isEmpty() && samples.get(0).revision <= compactRevision;

@@ -14,39 +14,43 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * How many bytes a compaction to a revision would free, in the unit of {@link
- * EngineState#logicalBytes}. A count of revisions does not tell: one may replace a megabyte, and
- * the next thousand may create keys, which frees nothing.
+ * Measures how many bytes a compaction to a given revision would free, in the unit of {@link
+ * EngineState#logicalBytes}. Counting revisions is not enough: one revision may overwrite a
+ * megabyte, while the next thousand only create keys and free nothing.
  *
- * <p>It reads each change once, the oldest first, and keeps running totals at about a thousand
- * revisions. All members have the same history, so the totals outlast a snapshot and a change of
- * leader. {@link #read} runs on a reader thread; the rest is confined to one loop.
+ * <p>It reads each change once, oldest first, and keeps running totals at about a thousand
+ * revisions. All members have the same history, so the totals remain valid after a Raft snapshot or
+ * a leader change. {@link #read} runs on a reader thread; everything else is confined to one event
+ * loop.
  */
 final class HistorySizes {
 
-  /** A total is kept for each such part of the store. */
+  /** The store size divided by this is the spacing between running totals. */
   private static final int PARTS = 1_024;
 
   private static final int SLICE_CHANGES = 4_096;
   private static final long SLICE_BYTES = 8 << 20;
 
-  /** The bytes that the changes up to a revision have made into history. */
+  /** The cumulative bytes that the changes up to a revision have turned into history. */
   record Total(long revision, long bytes) {}
 
-  /** How far the changes are read, and their total. It may be in the midst of a revision. */
+  /**
+   * The next change to read, which may be in the middle of a revision, and the running total so
+   * far.
+   */
   record Position(Revision next, long bytes) {}
 
   /**
-   * What one read has found.
+   * The result of one {@link #read}.
    *
-   * @param state of the store at that time
-   * @param restarted whether it began anew, because a compaction had passed the position
-   * @param complete whether it has reached the newest revision
+   * @param state the store's state at the time of the read
+   * @param restarted whether the read started over because a compaction had passed its position
+   * @param complete whether the read reached the current revision
    */
   record Slice(
       EngineState state, boolean restarted, List<Total> totals, Position end, boolean complete) {}
 
-  /** The totals by revision; empty before the first slice. */
+  /** Running totals by revision; empty until the first slice is added. */
   private final NavigableMap<Long, Long> totals = new TreeMap<>();
 
   private Position position = new Position(new Revision(0, 0), 0);
@@ -55,7 +59,7 @@ final class HistorySizes {
     return position;
   }
 
-  /** Reads the next changes, for some milliseconds. Blocks. */
+  /** Reads the next few milliseconds' worth of changes. Blocks. */
   static Slice read(MvccEngine engine, Position from) {
     try (Snapshot snapshot = engine.snapshot()) {
       EngineState state = snapshot.state();
@@ -90,7 +94,10 @@ final class HistorySizes {
     }
   }
 
-  /** Returns the size of the version that a change replaces, and that of a tombstone itself. */
+  /**
+   * Returns the size of the version that a change replaces, plus the size of the tombstone if the
+   * change is a delete.
+   */
   private static long replacedBytes(Snapshot snapshot, ChangeCursor change) {
     if (!change.tombstone() && change.version() == 1) {
       return 0;
@@ -107,14 +114,14 @@ final class HistorySizes {
     return tombstoneBytes + (payload == null ? 0 : (long) key.length + payload.length);
   }
 
-  /** Takes a slice that was read from {@link #position}. */
+  /** Adds a slice that was read from {@link #position}. */
   void add(Slice slice) {
     if (slice.restarted) {
       totals.clear();
     }
     long partBytes = slice.state.logicalBytes() / PARTS;
     for (Total total : slice.totals) {
-      // The newest total stays only if it is a whole part above the one before.
+      // Keep the latest total only if it exceeds the previous one by more than partBytes.
       Map.Entry<Long, Long> newest = totals.lastEntry();
       Map.Entry<Long, Long> before = newest == null ? null : totals.lowerEntry(newest.getKey());
       if (newest != null && before != null && newest.getValue() - before.getValue() <= partBytes) {
@@ -125,7 +132,7 @@ final class HistorySizes {
     position = slice.end;
   }
 
-  /** Forgets the totals that a revision and the later ones do not need. */
+  /** Discards the totals that are needed only for revisions before {@code revision}. */
   void forgetBefore(long revision) {
     Long needed = totals.floorKey(revision);
     if (needed != null) {
@@ -133,19 +140,22 @@ final class HistorySizes {
     }
   }
 
-  /** Whether the changes after a revision were read from their beginning. */
+  /** Whether reading started early enough to cover the first change after {@code revision}. */
   boolean reachesBackTo(long revision) {
     return totals.floorKey(Math.max(1, revision)) != null;
   }
 
-  /** Returns the history that is known after a revision, to within one part. */
+  /**
+   * Returns the size of the measured history after {@code revision}, accurate to the spacing
+   * between totals.
+   */
   long bytesAfter(long revision) {
     return totals.lastEntry().getValue() - totalAt(revision);
   }
 
   /**
-   * Returns the oldest revision that frees so many bytes more than another one does. If none does,
-   * that is the newest one known.
+   * Returns the oldest revision at which a compaction frees at least {@code bytes} more than one at
+   * {@code afterRevision}. If there is none, returns the newest measured revision.
    */
   long revisionThatFrees(long bytes, long afterRevision) {
     long wanted = totalAt(afterRevision) + bytes;

@@ -15,18 +15,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Raises the dangers of a cluster that works, but survives fewer failures than its operator
- * expects: a voter is missing, this member lags, or a learner does not become a voter. Runs on the
- * background loop.
+ * Raises health warnings for a cluster that works but tolerates fewer failures than its operator
+ * expects: a voting member is unreachable, this member is lagging, or a learner has not been
+ * promoted. Runs on the background event loop.
  */
 public final class MembershipDangers {
 
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A member that restarts is usually back within this time. */
+  /** A restarting member is usually back within this time. */
   static final long REDUCED_GRACE_NS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Enough to receive a large store. */
+  /** Long enough for a learner to receive a large store. */
   static final long LEARNER_GRACE_NS = TimeUnit.MINUTES.toNanos(10);
 
   private final Loop loop;
@@ -39,13 +39,13 @@ public final class MembershipDangers {
   private final Dangers.Danger laggingMember;
   private final Periodic timer;
 
-  /** When this member has first seen each of the present learners. */
+  /** When this member first saw each current learner. */
   private final Map<Long, Long> learnerSinceNs = new HashMap<>();
 
   private boolean reduced;
   private long reducedSinceNs;
 
-  /** Declares the dangers; nothing runs before {@link #start}. */
+  /** Declares the health warnings. Nothing is checked until {@link #start}. */
   public MembershipDangers(
       Loop loop,
       Consensus consensus,
@@ -65,7 +65,10 @@ public final class MembershipDangers {
     this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
   }
 
-  /** Starts the checks, once this member has replayed the older changes of members. Any thread. */
+  /**
+   * Starts the checks. Call once this member has replayed the earlier membership changes. Any
+   * thread.
+   */
   public void start() {
     timer.start();
   }

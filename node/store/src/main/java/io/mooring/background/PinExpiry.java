@@ -8,22 +8,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Breaks pins that have expired, so that a slow or lost reader holds back the removal of old
- * revisions only for a limited time. Runs on the background loop of every member.
+ * Breaks expired pins, so that a slow or abandoned reader can delay the removal of old revisions
+ * only for a limited time. Runs on the background event loop of every member.
  *
- * <p>Where history is bounded by space, a reader may also hold it back only within that space. Its
- * pin is broken once writes have taken three quarters of the room that the member had when a
- * compaction passed the pin. A store that is full already keeps its pins, or no backup of it could
- * complete.
+ * <p>With space-based compaction, the delay is also limited by space. A pin is broken once writes
+ * have used three quarters of the space that the member had left when a compaction passed that pin.
+ * A store that is already full keeps its pins, because otherwise no backup of it could complete.
  */
 public final class PinExpiry {
 
   private static final Logger LOG = LoggerFactory.getLogger(PinExpiry.class);
 
-  /** Interval between checks, and so the longest time for which an expired pin survives. */
+  /** Interval between checks, which is also the longest that an expired pin survives. */
   static final long CHECK_INTERVAL_NS = 1_000_000_000;
 
-  /** This part of the room is left for the time that the engine needs to free the history. */
+  /**
+   * The remaining space divided by this is reserved for the writes that arrive while the engine
+   * reclaims the history.
+   */
   private static final int LAST_PART = 4;
 
   private static final long NOT_HELD_BACK = Long.MIN_VALUE;
@@ -32,10 +34,10 @@ public final class PinExpiry {
   private final PinRegistry pins;
   private Periodic timer;
 
-  /** The room when a pin began to hold back a compaction. */
+  /** The remaining space at the time when a pin first delayed a compaction. */
   private long firstRoomBytes = NOT_HELD_BACK;
 
-  /** Prepares the check; nothing runs before {@link #start}. */
+  /** Creates the task, which is idle until {@link #start}. */
   public PinExpiry(Loop loop, PinRegistry pins) {
     this.loop = loop;
     this.pins = pins;
@@ -43,9 +45,9 @@ public final class PinExpiry {
   }
 
   /**
-   * Also breaks the pins that would fill the store. Call it before {@link #start}.
+   * Also breaks pins that would cause the store to fill up. Call before {@link #start}.
    *
-   * @param roomBytes by how much the store may grow; never blocks
+   * @param roomBytes returns how much the store may still grow; must not block
    */
   public void withinSpace(LongSupplier compactRevision, LongSupplier roomBytes) {
     timer =

@@ -3,7 +3,10 @@ package io.mooring.background;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 
-/** What was put into the store in the last minute, and the most live data that it had. One loop. */
+/**
+ * Tracks the bytes put and the peak size of live data over the last minute. Confined to one event
+ * loop.
+ */
 final class RecentWrites {
 
   private static final long WINDOW_NS = TimeUnit.MINUTES.toNanos(1);
@@ -23,7 +26,10 @@ final class RecentWrites {
   private final ArrayDeque<Interval> intervals = new ArrayDeque<>();
   private long totalPutBytes;
 
-  /** Takes the bytes of all puts so far, and returns whether there were new ones. Comes first. */
+  /**
+   * Records the total bytes of all puts so far, and returns whether it has increased. Must be
+   * called before any other method.
+   */
   boolean sample(long nowNs, long putBytes) {
     boolean grown = !intervals.isEmpty() && putBytes > totalPutBytes;
     totalPutBytes = putBytes;

@@ -7,22 +7,25 @@ import io.mooring.raft.Consensus;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects that this member has been removed from its cluster. It reports this about a second after
- * the removal was applied here, which leaves time to reply to the client that requested it, and to
- * send the commit index to the other members.
+ * Detects that this member has been removed from its cluster. The removal is reported about a
+ * second after it is applied locally, which leaves time to respond to the client that requested it
+ * and to send the commit index to the other members.
  *
- * <p>If only one voter remains, it must learn that the removal is committed before this process
- * ends. Until then it needs the vote of this member to lead, and could never get it. If the message
- * that says so was lost, it learns it from the answer to its first campaign, at most two election
- * timeouts later. Therefore this member stays for longer.
+ * <p>If only one voting member remains, this member waits longer. That voter must learn that the
+ * removal is committed before this process exits, or it would still need this member's vote and
+ * could never be elected. If the message with the commit index was lost, the voter learns it from
+ * the response to its first campaign, at most two election timeouts later.
  *
- * <p>Runs on the background loop.
+ * <p>Runs on the background event loop.
  */
 public final class RemovalWatch {
 
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Election timeouts in which a last voter has campaigned, with one to spare. */
+  /**
+   * Number of election timeouts within which the last voter will have campaigned, plus one to
+   * spare.
+   */
   private static final int LAST_VOTER_TIMEOUTS = 3;
 
   private final Loop loop;
@@ -32,16 +35,16 @@ public final class RemovalWatch {
   private final long electionTimeoutNs;
   private final Runnable removed;
 
-  /** Whether the removal was applied, and when it will be reported. */
+  /** Whether the removal has been applied. If so, it is reported at {@link #reportNs}. */
   private boolean removalSeen;
 
   private long reportNs;
 
   /**
-   * Prepares the check; nothing runs before {@link #start}.
+   * Creates the task, which is idle until {@link #start}.
    *
-   * @param electionTimeoutNs shortest time without a leader after which a member campaigns
-   * @param removed called once, on the background loop; must return quickly
+   * @param electionTimeoutNs minimum time without a leader before a member campaigns
+   * @param removed called once, on the background event loop; must return quickly
    */
   public RemovalWatch(
       Loop loop, Consensus consensus, long memberId, long electionTimeoutNs, Runnable removed) {
@@ -65,7 +68,7 @@ public final class RemovalWatch {
 
   private void check() {
     MemberTable members = consensus.view().members();
-    removalSeen &= members.wasRemoved(memberId); // a replay may pass a removal and a recovery
+    removalSeen &= members.wasRemoved(memberId); // during replay, a recovery may undo a removal
     if (removalSeen && loop.nowNs() - reportNs >= 0) {
       timer.stop();
       removed.run();

@@ -16,12 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the samples of {@link AutoCompaction} across restarts. Without them, a member that restarts
- * more often than its retention time would never compact.
+ * Persists the samples of {@link AutoCompaction} across restarts. Without them, a member that
+ * restarts more often than its retention period would never compact.
  *
- * <p>The file has the interval of the samples in nanoseconds, and then a revision in each line, the
- * oldest first. It has no time of day: only the time for which the member ran counts, so no clock
- * that jumps can shorten the history. A lost or damaged file only delays the next compaction.
+ * <p>The first line of the file is the sampling interval in nanoseconds. It is followed by one
+ * revision per line, oldest first. There are no timestamps: only the member's uptime counts, so a
+ * clock jump cannot shorten the history. A lost or corrupt file only delays the next compaction.
  */
 public final class SampleFile {
 
@@ -37,13 +37,13 @@ public final class SampleFile {
   private final ReaderPool threads;
   private final List<Long> numbersAtStart;
 
-  // Confined to the loop of the compaction.
+  // Confined to the event loop of AutoCompaction.
   private Future<?> lastSave = Future.succeededFuture();
 
   /**
-   * Reads a file, which need not exist. Blocks.
+   * Reads the file if it exists. Blocks.
    *
-   * @param threads on which it is written
+   * @param threads the pool on which the file is written
    */
   public SampleFile(Path file, Writer writer, ReaderPool threads) {
     this.file = file;
@@ -63,13 +63,16 @@ public final class SampleFile {
     }
   }
 
-  /** Returns the revisions that the last run has saved, if it sampled at the same interval. */
+  /**
+   * Returns the revisions that the previous run saved, or an empty list if it used a different
+   * sampling interval.
+   */
   List<Long> restored(long intervalNs) {
     boolean usable = !numbersAtStart.isEmpty() && numbersAtStart.get(0) == intervalNs;
     return usable ? numbersAtStart.subList(1, numbersAtStart.size()) : List.of();
   }
 
-  /** Replaces the file, after any earlier save. It never fails. */
+  /** Replaces the file once any earlier save has finished. The returned future never fails. */
   Future<?> save(Loop loop, long intervalNs, Collection<Long> revisions) {
     StringBuilder text = new StringBuilder().append(intervalNs).append('\n');
     revisions.forEach(revision -> text.append(revision).append('\n'));

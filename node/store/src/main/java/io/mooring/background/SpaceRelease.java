@@ -12,18 +12,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the engine give back the space of dropped history while the disk is short. A busy engine
- * rewrites its files only after many further writes, for which such a disk has no room. Runs on the
- * background loop of every member whose history is bounded by space.
+ * Makes the engine release the disk space of compacted history while disk space is low. On its own,
+ * a busy engine rewrites its files only after many more writes, and such a disk has no room for
+ * those. Runs on the background event loop of every member that has space-based compaction enabled.
  */
 public final class SpaceRelease {
 
   private static final Logger LOG = LoggerFactory.getLogger(SpaceRelease.class);
 
-  /** A disk is short unless it has room for so many times the engine's files. */
+  /**
+   * Disk space is low if the spare space is less than this multiple of the size of the engine's
+   * files.
+   */
   private static final int FILES_FACTOR = 4;
 
-  /** Files that exceed their keys and values by this part are rewritten. */
+  /**
+   * The files are rewritten if their overhead exceeds the size of the keys and values divided by
+   * this.
+   */
   private static final int GARBAGE_PART = 8;
 
   private final Loop loop;
@@ -37,10 +43,10 @@ public final class SpaceRelease {
   private boolean releasing;
 
   /**
-   * Prepares the checks; nothing runs before {@link #start}.
+   * Creates the task, which is idle until {@link #start}.
    *
-   * @param spareBytes by how much the engine's files may grow; never blocks
-   * @param freeBytes the free space of the disk; never blocks
+   * @param spareBytes returns how much the engine's files may still grow; must not block
+   * @param freeBytes returns the free disk space; must not block
    */
   public SpaceRelease(
       Loop loop,
@@ -78,14 +84,17 @@ public final class SpaceRelease {
     releasedRevision = reclaimed;
     waiting
         .submit(loop, () -> release(engine), EtcdError.TOO_MANY_REQUESTS)
-        // An engine reports its faults itself; this one may also be closed, or lack the space.
+        // Engines report their own faults. This one may also just be closed or out of space.
         .onFailure(
             cause ->
                 LOG.debug("the storage engine failed to release space: {}", cause.getMessage()))
         .onComplete(done -> releasing = false);
   }
 
-  /** A rewrite takes time and space itself, so it cannot wait until the disk is full. Blocks. */
+  /**
+   * Releases space, and defragments if the overhead is high. Defragmentation itself takes time and
+   * space, so it cannot wait until the disk is full. Blocks.
+   */
   private MvccEngine release(MvccEngine engine) {
     engine.releaseSpace(freeBytes.getAsLong());
     long dataBytes = engine.state().logicalBytes();

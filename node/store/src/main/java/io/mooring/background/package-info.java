@@ -1,8 +1,8 @@
 /**
- * Periodic tasks of a member. A leader compacts automatically and compares the states of the
- * members; every member breaks expired pins, reports the state of the cluster, and notices its own
- * removal. Everything runs on the background loop, on its monotonic clock, and never changes
- * replicated state except by proposals.
+ * A member's periodic tasks. The leader compacts automatically, while every member breaks expired
+ * pins, logs the state of the cluster, and detects its own removal. All tasks run on the background
+ * event loop, use its monotonic clock, and change replicated state only through proposals. Start
+ * with {@link io.mooring.background.AutoCompaction}.
  *
  * <p>Internal: not a supported API.
  */

@@ -10,38 +10,45 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What a member concludes from the hashes at one checkpoint. Pure functions, in which the leader
- * counts like any other voter.
+ * Decides what a member concludes from the state hashes at one checkpoint. All methods are pure
+ * functions, and the leader counts the same as any other voter.
  *
- * <p>A hash counts against another only if its member has verified its store, and has computed the
- * state itself: one that has received a snapshot only repeats its sender. A silent voter has no
- * vote, but may yet complete a majority, so it never causes an alarm. A voter that needs a store
- * cannot, since it would only repeat the sender of that store.
+ * <p>A hash counts against another only if its member has verified its store and computed the state
+ * itself, because a member that received a Raft snapshot merely echoes the sender. An unresponsive
+ * voter has no vote, but it may still return and complete a majority, so it never causes an alarm.
+ * A voter that needs a new store cannot complete a majority, because it would echo the sender of
+ * that store.
  */
 public final class ComparisonDecision {
 
   private ComparisonDecision() {}
 
-  /** The conclusion of one member. */
+  /** One member's verdict on its own state. */
   public enum Verdict {
-    /** All voters have its hash, or a majority that has computed it. */
+    /**
+     * This member's hash is shared by all voters, or by a majority that computed it independently.
+     */
     CONFIRMED,
-    /** No voter has shown another hash, now or before, but too few have answered. */
+    /**
+     * No voter has reported a different hash, in this round or earlier, but too few have responded.
+     */
     UNOPPOSED,
-    /** Hashes differ, and a verification or a silent voter may yet decide. */
+    /**
+     * The hashes differ, and a pending verification or an unresponsive voter may still settle it.
+     */
     DISPUTED,
-    /** A majority has another hash. */
+    /** A majority has a different hash, so this member has diverged. */
     OUTVOTED,
-    /** Verified voters disagree, and no hash can get a majority. */
+    /** Verified voters disagree, and no hash can reach a majority. */
     NO_MAJORITY
   }
 
   /**
-   * What a member knows of its cluster.
+   * What a member knows about its cluster.
    *
-   * @param marked the members that have reported damage, and have not returned
-   * @param lagging the members that need a snapshot, which this member has refused them
-   * @param alarmed whether CORRUPT is raised
+   * @param marked the members that have reported corruption and have not rejoined since
+   * @param lagging the members that need a Raft snapshot, which this member has declined to send
+   * @param alarmed whether the CORRUPT alarm is active
    */
   public record Cluster(List<Long> voters, Set<Long> marked, Set<Long> lagging, boolean alarmed) {
     private boolean needsStore(long memberId) {
@@ -52,15 +59,16 @@ public final class ComparisonDecision {
   /**
    * The result of one round.
    *
-   * @param dispute to be remembered for the next one
+   * @param dispute the mismatch to carry over to the next round
    */
   public record Conclusion(Verdict verdict, Dispute dispute) {}
 
   /**
-   * Concludes a round for a member, which may be a learner.
+   * Evaluates one round for a member, which may be a learner.
    *
-   * @param index of the checkpoint
-   * @param hashes by member id, of those that know the checkpoint; this member is among them
+   * @param index the Raft index of the checkpoint
+   * @param hashes the hashes of the members that know the checkpoint, by member ID; must include
+   *     this member
    */
   public static Conclusion conclude(
       long memberId, Cluster cluster, Dispute before, long index, Map<Long, CompareAnswer> hashes) {
@@ -91,9 +99,9 @@ public final class ComparisonDecision {
   }
 
   /**
-   * Drops the dissent of members that are no voters any more, and of those whose damage explains
-   * it. A voter that was marked after its verification may have had the only right state, so its
-   * dissent stands until the alarm has told the operator.
+   * Drops the dissent of members that are no longer voters, and of those whose corruption explains
+   * it. A voter that was marked as corrupt after it passed verification may have had the only
+   * correct state, so its dissent stands until the alarm has notified the operator.
    */
   public static Dispute withoutVoidDissent(Cluster cluster, Dispute dispute) {
     Map<Long, Boolean> standing = new HashMap<>(dispute.dissenters());
@@ -105,7 +113,7 @@ public final class ComparisonDecision {
     return new Dispute(dispute.index(), standing);
   }
 
-  /** Returns the verdict of a verified member that no majority confirms. */
+  /** Returns the verdict for a member that has verified its store but that no majority confirms. */
   private static Verdict judge(
       long memberId, Cluster cluster, Dispute dispute, Map<Long, CompareAnswer> hashes) {
     List<CompareAnswer> verified = new ArrayList<>();
@@ -136,7 +144,7 @@ public final class ComparisonDecision {
     return cluster.voters.size() / 2 + 1;
   }
 
-  /** Returns the highest number of members that have each computed the same hash. */
+  /** Returns the size of the largest group of members that independently computed the same hash. */
   private static long largestIndependentGroup(List<CompareAnswer> votes) {
     Map<Long, Long> sizes =
         votes.stream()

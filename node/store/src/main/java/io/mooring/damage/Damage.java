@@ -6,25 +6,30 @@ import io.mooring.raft.core.LostEntriesException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A proof that this member's data is wrong, or that it cannot belong to its cluster's history.
+ * Proof that this member's data is wrong, or that it is inconsistent with its cluster's history.
  *
- * @param finding what was found, for the operator
+ * @param finding a description for the operator
  */
 public record Damage(Kind kind, String finding) {
 
-  /** From the lightest to the gravest. The names are stored. */
+  /** Ordered from least to most severe. The names are persisted. */
   public enum Kind {
     /** The store differs from what was written. */
     STORE,
-    /** The store verifies, but a majority has another state. It may yet be the right one. */
+    /**
+     * The store passes verification, but a majority has a different state. This member's state may
+     * still be the correct one.
+     */
     OUTVOTED,
-    /** The log may lack votes or entries that this member has confirmed. */
+    /** The Raft log may be missing votes or entries that this member has acknowledged. */
     LOG,
-    /** The other members lack entries that this one knows to be committed. */
+    /** The other members are missing entries that this member knows to be committed. */
     CONTRADICTED
   }
 
-  /** Returns the damage that a failure proves; null for any other, such as a full disk. */
+  /**
+   * Returns the corruption that a failure proves, or null if it proves none, as with a full disk.
+   */
   public static @Nullable Damage provenBy(Throwable failure) {
     for (@Nullable Throwable cause = failure; cause != null; cause = cause.getCause()) {
       String text = String.valueOf(cause.getMessage());
@@ -50,7 +55,8 @@ public record Damage(Kind kind, String finding) {
   }
 
   /**
-   * Returns the finding that another member has applied another entry than this one's log holds.
+   * Returns the finding that another member applied a different entry at {@code index} than the one
+   * in this member's Raft log.
    */
   static Damage contradictedAt(long index) {
     return new Damage(
@@ -60,12 +66,15 @@ public record Damage(Kind kind, String finding) {
             + ")");
   }
 
-  /** Returns a failure that proves this damage. */
+  /** Returns an exception from which {@link #provenBy} recovers this finding. */
   public RuntimeException exception() {
     return new DamageException(kind, finding);
   }
 
-  /** Whether this damage takes the place of another one in the mark. */
+  /**
+   * Whether this finding is more severe than {@code other}, and so replaces it in the corruption
+   * marker.
+   */
   public boolean isGraverThan(Damage other) {
     return kind.compareTo(other.kind) > 0;
   }

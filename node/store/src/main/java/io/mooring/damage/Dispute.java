@@ -4,31 +4,35 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What a member remembers of the voters that have shown another state than its own, until a
- * majority confirms it. It is stored, so that neither a restart nor their silence erases it. The
- * rules are in {@link ComparisonDecision}.
+ * An unresolved state hash mismatch: the voters that have reported a state different from this
+ * member's. It lasts until a majority confirms this member's state, and is persisted so that it
+ * survives a restart or those voters becoming unresponsive. {@link ComparisonDecision} has the
+ * rules.
  *
- * @param index of the checkpoint at which the newest of them has dissented. Agreement at an earlier
- *     one refutes nothing
- * @param dissenters by member id, whether that voter has verified its store and still dissented
+ * @param index the checkpoint at which the most recent dissenter disagreed. Agreement at an earlier
+ *     checkpoint resolves nothing
+ * @param dissenters for each dissenting voter's ID, whether it still disagreed after verifying its
+ *     store
  */
 public record Dispute(long index, Map<Long, Boolean> dissenters) {
 
-  /** The state of a member without a dissenter. */
+  /** No mismatch. */
   public static final Dispute NONE = new Dispute(0, Map.of());
 
-  /** Copies the dissenters. */
   public Dispute {
     dissenters = Map.copyOf(dissenters);
     index = dissenters.isEmpty() ? 0 : index;
   }
 
-  /** Whether there is a dissenter. The member then gives its store to no one. */
+  /** Whether any voter disagrees. If so, this member does not send its store to any other. */
   public boolean isOpen() {
     return !dissenters.isEmpty();
   }
 
-  /** Returns this dispute after a voter has shown another hash at a checkpoint. */
+  /**
+   * Returns a copy that also records that a voter reported a different hash at checkpoint {@code
+   * atIndex}.
+   */
   Dispute with(long voterId, long atIndex, boolean verified) {
     Map<Long, Boolean> more = new HashMap<>(dissenters);
     more.merge(voterId, verified, Boolean::logicalOr);

@@ -5,10 +5,13 @@ import io.mooring.raft.core.EntryId;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What a marked member does at its start, and with a store that it receives. Pure functions. */
+/**
+ * Decides what a member marked as corrupt does at startup, and whether it can use a store that it
+ * receives. All methods are pure functions.
+ */
 public final class RepairDecision {
 
-  /** A second damage within this time is taken for a failing disk. */
+  /** A second corruption within this period is treated as a failing disk. */
   public static final long PROBATION_MS = TimeUnit.DAYS.toMillis(1);
 
   private static final String REPLACE =
@@ -18,19 +21,22 @@ public final class RepairDecision {
   private RepairDecision() {}
 
   /**
-   * What a marked member knows.
+   * What a member marked as corrupt knows.
    *
    * @param alone whether it knows of no other member
-   * @param joins whether it runs with initial-cluster-state join or auto
-   * @param recurring whether it has repaired another damage within {@link #PROBATION_MS}
+   * @param joins whether {@code initial-cluster-state} is {@code join} or {@code auto}
+   * @param recurring whether it has already been repaired within the last {@link #PROBATION_MS}
    */
   public record Facts(Damage.Kind kind, boolean alone, boolean joins, boolean recurring) {}
 
-  /** What becomes of the log when a store arrives. */
+  /** How a received store relates to this member's Raft log. */
   public enum Fit {
-    /** The log goes on from the store's last entry. */
+    /** The Raft log continues from the store's last entry. */
     KEEP_LOG,
-    /** The store has all of the log that can still be committed, so the log restarts after it. */
+    /**
+     * The store covers every log entry that can still be committed, so the Raft log restarts after
+     * it.
+     */
     RESTART_LOG,
     /** A newer store is needed. */
     TOO_OLD,
@@ -38,7 +44,10 @@ public final class RepairDecision {
     OTHER_HISTORY
   }
 
-  /** Returns why the member may not repair itself, and what an operator can do; or null. */
+  /**
+   * Returns why the member must not repair itself and what the operator can do, or null if it may
+   * repair itself.
+   */
   public static @Nullable String refusal(Facts facts) {
     if (facts.kind == Damage.Kind.CONTRADICTED) {
       return "It may have the last copy of acknowledged writes, so it will not repair itself. To"
@@ -63,17 +72,17 @@ public final class RepairDecision {
     return null;
   }
 
-  /** Returns the index below which no store is of use. */
+  /** Returns the lowest applied index that a usable store can have. */
   public static long minIndex(Damage.Kind kind, SegmentLog log) {
     return kind == Damage.Kind.OUTVOTED ? log.commitIndex() : log.previous().index();
   }
 
   /**
-   * Decides about a store. No outcome drops an entry that this member has acknowledged and that can
-   * still be committed.
+   * Decides whether and how a received store can be used. No outcome discards an entry that this
+   * member has acknowledged and that can still be committed.
    *
-   * @param store its last entry
-   * @param log opened with that entry's index as its anchor
+   * @param store the last entry applied to the store
+   * @param log the Raft log, opened with that entry's index as its anchor
    */
   public static Fit fit(Damage.Kind kind, EntryId store, SegmentLog log) {
     if (store.index() < minIndex(kind, log)) {
@@ -86,8 +95,8 @@ public final class RepairDecision {
     if (kind != Damage.Kind.OUTVOTED) {
       return Fit.KEEP_LOG;
     }
-    // After a disk was set back, entries can differ although their terms agree. So the log that has
-    // led to the outvoted state is neither replayed nor sent to others.
+    // After a disk rollback, entries can differ even though their terms match. The log that led to
+    // the diverged state is therefore neither replayed nor sent to other members.
     return store.equals(log.last()) ? Fit.RESTART_LOG : Fit.TOO_OLD;
   }
 }

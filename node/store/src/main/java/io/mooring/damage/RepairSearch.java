@@ -15,17 +15,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the other members for what a marked member needs, round after round. In each round one of
- * them is the helper, and the others only hear of the damage. A helper that does not help is
- * followed by the next member. Confined to one loop, except where a method says otherwise.
+ * Repeatedly asks the other members for what a member marked as corrupt needs. In each round, one
+ * member is asked to help, and the others are only notified of the corruption. If that member
+ * cannot help, the next round asks the next one. Confined to one event loop, unless a method says
+ * otherwise.
  */
 public final class RepairSearch {
 
   private static final Logger LOG = LoggerFactory.getLogger(RepairSearch.class);
 
-  /** The way to the other members. Its futures complete on the loop, within the timeout. */
+  /** RPCs to the other members. The futures complete on the event loop, within the timeout. */
   public interface Calls {
-    /** Returns the ids of the other members, as far as any of them answers. Never fails. */
+    /** Returns the IDs of the other members, as reported by any that respond. Never fails. */
     Future<List<Long>> members(long timeoutNs);
 
     Future<RepairAnswer> ask(long memberId, RepairRequest request, long timeoutNs);
@@ -42,9 +43,9 @@ public final class RepairSearch {
   private volatile String progress = "looking for the other members";
 
   /**
-   * Prepares a search.
+   * Creates a search.
    *
-   * @param intervalNs between two rounds: an election timeout
+   * @param intervalNs the time between rounds, which is one election timeout
    */
   public RepairSearch(Loop loop, Calls calls, RepairRequest request, long intervalNs) {
     this.loop = loop;
@@ -55,24 +56,24 @@ public final class RepairSearch {
   }
 
   /**
-   * Starts to ask. Any thread.
+   * Starts the search. Any thread.
    *
-   * @return completes when a quorum is proven, or after one round that reports the need of an
-   *     operator. A search for a store goes on until {@link #stop}. Fails with a {@link
-   *     StartException} if the cluster has removed this member, or with the proof of another
-   *     history
+   * @return completes once a quorum is confirmed or, if the request only reports that an operator
+   *     is needed, after one round. A search for a store continues until {@link #stop}. Fails with
+   *     a {@link StartException} if the cluster has removed this member, or with a proof of
+   *     corruption if the cluster's history conflicts with this member's
    */
   public Future<Void> start() {
     loop.execute(this::round);
     return outcome.future();
   }
 
-  /** Stops asking. Any thread. */
+  /** Stops the search. Any thread. */
   public void stop() {
     loop.execute(() -> outcome.tryFail("the search was stopped"));
   }
 
-  /** Says what the member is waiting for. Any thread. */
+  /** Describes what the member is waiting for. Any thread. */
   public String progress() {
     return progress;
   }

@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Helps damaged members, and remembers them for the operator: they serve no pages to clients. It
- * needs no leader to send a store. Runs on the peer loop.
+ * Serves repair requests from corrupt members. It also remembers those members for status reports,
+ * because they serve no pages to clients themselves. Sending a store does not require a leader.
+ * Runs on the peer event loop.
  */
 public final class RepairService {
 
@@ -32,7 +33,7 @@ public final class RepairService {
   private final LongPredicate sendStore;
   private final Map<Long, State> damaged = new ConcurrentHashMap<>();
 
-  /** What a damaged member has last said about itself. */
+  /** The state that a corrupt member last reported. */
   public enum State {
     REPAIRING,
     STOPPED
@@ -42,8 +43,9 @@ public final class RepairService {
    * Creates the service.
    *
    * @param disputed see {@link StateComparison#isDisputed}
-   * @param appliedTerm see {@code RaftDriver.appliedTerm}; completes on the loop
-   * @param sendStore sends a snapshot to a member unless one is on its way; false if it cannot now
+   * @param appliedTerm see {@code RaftDriver.appliedTerm}; completes on {@code loop}
+   * @param sendStore sends a Raft snapshot to a member unless one is already in flight; returns
+   *     false if it cannot send one now
    */
   public RepairService(
       Loop loop,
@@ -60,7 +62,7 @@ public final class RepairService {
     this.sendStore = sendStore;
   }
 
-  /** Answers a request whose greeting has been accepted. */
+  /** Handles a request whose greeting has already been accepted. */
   public Future<RepairAnswer> answer(RepairRequest request, long deadlineNs) {
     long memberId = request.getGreeting().getFrom();
     if (consensus.view().members().get(memberId) == null) {
@@ -83,7 +85,8 @@ public final class RepairService {
           appliedTerm
               .apply(request.getCommitted().getIndex())
               .map(term -> offerStore(request, term));
-      // A member may take itself for the leader after it has lost its quorum. A read proves one.
+      // A member may still consider itself the leader after losing its quorum. A linearizable read
+      // proves that a quorum exists.
       case QUORUM ->
           consensus
               .linearizable(loop, deadlineNs)
@@ -94,14 +97,19 @@ public final class RepairService {
     };
   }
 
-  /** Returns the members that have reported damage, and have not returned since. Any thread. */
+  /** Returns the members that have reported corruption and have not rejoined since. Any thread. */
   public Map<Long, State> damagedMembers() {
     MemberTable members = consensus.view().members();
     damaged.keySet().removeIf(id -> members.get(id) == null || links.connectedNs(id) >= 0);
     return new TreeMap<>(damaged);
   }
 
-  /** The term is that of the caller's last committed index in this member's log; 0 if unknown. */
+  /**
+   * Sends this member's store unless something prevents it.
+   *
+   * @param term the term that this member's Raft log has at the requester's commit index; 0 if
+   *     unknown
+   */
   private RepairAnswer offerStore(RepairRequest request, long term) {
     if (term != 0 && term != request.getCommitted().getTerm()) {
       return RepairAnswer.newBuilder().setOtherHistory(true).build();

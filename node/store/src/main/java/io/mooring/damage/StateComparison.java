@@ -31,12 +31,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares this member's state with that of the others, outside the log, and carries out the {@link
- * ComparisonDecision}. Each member asks for itself, and can only ever stop itself.
+ * Compares this member's state hash with those of the other members, outside the Raft log, and acts
+ * on the {@link ComparisonDecision}. Each member runs its own comparisons, and can only ever stop
+ * itself.
  *
- * <p>A round asks about the checkpoint that was the newest one a second ago, which the others have
- * reached by now. A state that differs once differs at all later checkpoints, so skipping some
- * hides nothing. Confined to the peer loop.
+ * <p>Each round compares the checkpoint that was the latest a second ago, which the others have
+ * reached by now. Once two states differ, they differ at every later checkpoint, so skipping
+ * checkpoints hides nothing. Confined to the peer event loop.
  */
 public final class StateComparison {
 
@@ -44,27 +45,38 @@ public final class StateComparison {
 
   private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The leader raises the alarm at once. It may not know of a dispute, so others follow. */
+  /**
+   * The leader raises the alarm immediately. It may be unaware of the mismatch, so a follower
+   * raises it after this many rounds.
+   */
   private static final int ROUNDS_BEFORE_A_FOLLOWER_ALARMS = 5;
 
-  /** The way to the other members. */
+  /** RPCs to the other members. */
   public interface Calls {
-    /** Completes on the loop, or fails, within the timeout. */
+    /**
+     * Requests a member's hash. The future succeeds or fails on the event loop, within the timeout.
+     */
     Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs);
   }
 
-  /** What is recorded about this member's store. No method blocks. */
+  /** Persistent metadata about this member's store. No method blocks. */
   public interface Store {
-    /** Whether it has come from another member, and has not been confirmed since. Durable. */
+    /**
+     * Whether the store was received from another member and has not been confirmed since. Survives
+     * restarts.
+     */
     boolean isInherited();
 
-    /** Records that the cluster has confirmed it, unless it was inherited after this index. */
+    /**
+     * Records that the cluster has confirmed the store, unless the store was received after {@code
+     * index}.
+     */
     void confirm(long index);
 
-    /** Returns the dispute that the last run has stored. */
+    /** Returns the mismatch that the previous run persisted. */
     Dispute storedDispute();
 
-    /** Stores a dispute, soon. */
+    /** Persists the mismatch asynchronously. */
     void store(Dispute dispute);
   }
 
@@ -78,21 +90,26 @@ public final class StateComparison {
   private final FatalHandler fatal;
   private final Periodic timer;
 
-  /** The members whose last known hash differs from this one's. */
+  /** The members whose last known hash differs from this member's. */
   private final Set<Long> dissenters = new HashSet<>();
 
-  /** Began when the newest dissenter appeared; null without one. */
+  /**
+   * The verification that started when the latest dissenter appeared; null if there is no
+   * dissenter.
+   */
   private @Nullable Future<Void> verification;
 
-  /** The members that knew the checkpoint of the last round. */
+  /** The members that knew the checkpoint in the last round. */
   private Set<Long> answered = Set.of();
 
-  /** The members that were refused a snapshot in this dispute, and have not answered since. */
+  /**
+   * The members that were denied a Raft snapshot during this mismatch and have not responded since.
+   */
   private final Set<Long> lagging = new HashSet<>();
 
   private Dispute dispute;
 
-  /** The dispute, once a round has failed to end it. */
+  /** The current mismatch, once it has outlasted a round. */
   private volatile Dispute undecided;
 
   private int roundsWithoutMajority;
@@ -101,11 +118,12 @@ public final class StateComparison {
   private boolean asking;
 
   /**
-   * Creates a comparison that answers at once, and asks after {@link #start}.
+   * Creates a comparison, which serves requests immediately but sends none until {@link #start}.
    *
-   * @param verifier verifies the whole store, from now on. Its future completes on the loop, and
-   *     never succeeds if the store is damaged
-   * @param marked the members that have reported damage, see {@link RepairService#damagedMembers}
+   * @param verifier starts a new verification of the whole store. Its future completes on {@code
+   *     loop}, and never succeeds if the store is corrupt
+   * @param marked the members that have reported corruption; see {@link
+   *     RepairService#damagedMembers}
    */
   public StateComparison(
       Loop loop,
@@ -130,30 +148,39 @@ public final class StateComparison {
     this.timer = new Periodic(loop, INTERVAL_NS, this::tick);
   }
 
-  /** Starts to ask, once this member has replayed the older changes of members. Any thread. */
+  /**
+   * Starts comparing. Call once this member has replayed the earlier membership changes. Any
+   * thread.
+   */
   public void start() {
     timer.start();
   }
 
-  /** Stops asking. Any thread. */
+  /** Stops comparing. Any thread. */
   public void stop() {
     timer.stop();
   }
 
-  /** Whether a voter has shown another state, and no majority has confirmed this member's since. */
+  /**
+   * Whether a voter has reported a different state, and no majority has confirmed this member's
+   * state since.
+   */
   public boolean isDisputed() {
     return dispute.isOpen();
   }
 
   /**
-   * Returns the dispute for the operator. A majority usually ends one in the round after it has
-   * begun, and until then it is not shown. Any thread.
+   * Returns the mismatch to report to the operator. A majority usually resolves a mismatch in the
+   * next round, so it is not reported before then. Any thread.
    */
   public Dispute undecidedDispute() {
     return undecided;
   }
 
-  /** Returns whether a member that lags may get a snapshot of this member's store. */
+  /**
+   * Returns whether this member may send a Raft snapshot to a lagging member, and remembers that
+   * member if not.
+   */
   public boolean admitsSnapshot(long receiverId) {
     if (dispute.isOpen()) {
       lagging.add(receiverId);
@@ -161,7 +188,7 @@ public final class StateComparison {
     return !dispute.isOpen();
   }
 
-  /** Answers another member. */
+  /** Handles another member's comparison request. */
   public CompareAnswer answer(CompareRequest request) {
     Checkpoint own = checkpoint(request.getIndex());
     if (own == null || request.getConstruction() != StateHash.CONSTRUCTION) {
@@ -172,12 +199,13 @@ public final class StateComparison {
     if (dissents) {
       boolean isNews = !dissenters.contains(askerId) && own.index() > confirmedIndex;
       if (isNews && consensus.view().members().voters().contains(askerId)) {
-        remember(dispute.with(askerId, own.index(), false)); // it may be silent by the next round
+        remember(
+            dispute.with(askerId, own.index(), false)); // it may be unresponsive by the next round
       }
       noteDissent(askerId, own);
     }
     if ((dissents || dispute.isOpen()) && !answered.contains(askerId)) {
-      nextIndex = own.index(); // a member that always lags would otherwise never get to vote
+      nextIndex = own.index(); // otherwise a member that always lags would never get a vote
     }
     return vote(own);
   }
@@ -222,7 +250,8 @@ public final class StateComparison {
             all -> {
               asking = false;
               hashes.values().removeIf(answer -> !answer.getKnown());
-              if (own.equals(checkpoint(own.index()))) { // a snapshot may have replaced the state
+              if (own.equals(
+                  checkpoint(own.index()))) { // a Raft snapshot may have replaced the state
                 conclude(own, hashes);
               }
             });
@@ -296,7 +325,10 @@ public final class StateComparison {
     }
   }
 
-  /** A proposal that fails is repeated by the next round. */
+  /**
+   * Proposes the CORRUPT alarm when it is this member's turn. If the proposal fails, the next round
+   * retries it.
+   */
   private void raiseAlarm(String hashes) {
     if (consensus.view().alarms().corrupt()) {
       roundsWithoutMajority = 0;

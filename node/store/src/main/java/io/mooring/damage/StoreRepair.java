@@ -15,10 +15,10 @@ import java.io.IOException;
 import java.util.function.LongFunction;
 
 /**
- * Puts a store from another member in the place of a damaged one, before Raft runs. The member
- * keeps its id, term and vote. The damaged files stay: the next opening of the directory removes
- * them. A crash at any point leaves a log and a store that fit, and the mark, so the next start
- * repairs again. Works on the transfer loop, and blocks there.
+ * Replaces a corrupt store with one from another member, before Raft starts. The member keeps its
+ * ID, term and vote. The corrupt files are left in place, and are deleted when the directory is
+ * next opened. A crash at any point leaves the corruption marker and a consistent Raft log and
+ * store, so the next startup repeats the repair. Runs on the transfer loop, where it blocks.
  */
 public final class StoreRepair implements ReplacementStore.Installer {
 
@@ -29,9 +29,9 @@ public final class StoreRepair implements ReplacementStore.Installer {
   private final Promise<EntryId> installed;
 
   /**
-   * Prepares a repair.
+   * Creates a repair.
    *
-   * @param openLog opens the log at an anchor, with {@code work} as its background loop
+   * @param openLog opens the Raft log at the given anchor, with {@code work} as its background loop
    */
   public StoreRepair(
       Loop work,
@@ -46,9 +46,9 @@ public final class StoreRepair implements ReplacementStore.Installer {
   }
 
   /**
-   * Checks the whole log, on which the repaired member is going to rely. Any thread.
+   * Checks the entire Raft log, because the repaired member will rely on it. Any thread.
    *
-   * @return the request for a store; fails if the log is damaged, too
+   * @return the request for a store; fails if the Raft log is also corrupt
    */
   public Future<RepairRequest> checkLog() {
     Promise<RepairRequest> request = work.promise();
@@ -83,7 +83,10 @@ public final class StoreRepair implements ReplacementStore.Installer {
         .build();
   }
 
-  /** The last entry of the new store, once that is live. A failure may prove a graver damage. */
+  /**
+   * Completes with the new store's last entry once that store is live. A failure may prove a more
+   * severe corruption.
+   */
   public Future<EntryId> installed() {
     return installed.future();
   }
@@ -93,12 +96,13 @@ public final class StoreRepair implements ReplacementStore.Installer {
     try {
       boolean taken = switchTo(last);
       if (taken) {
-        work.execute(() -> installed.tryComplete(last)); // after the closed log's own tasks
+        work.execute(
+            () -> installed.tryComplete(last)); // runs after the closed log's pending tasks
       }
       return taken;
     } catch (IOException | RuntimeException e) {
       installed.tryFail(e);
-      return true; // the log may rely on the new store already, so the next start decides
+      return true; // the log may already rely on the new store, so let the next startup decide
     }
   }
 

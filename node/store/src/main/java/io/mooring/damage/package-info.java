@@ -1,42 +1,44 @@
 /**
- * What happens once a member's data is wrong: the damage stays on that member, and the others
- * repair it. Every proof is a {@link io.mooring.damage.Damage}, which the data directory stores as
- * a mark. A marked member takes no part in Raft.
+ * Handles a member whose data is wrong: the corruption is confined to that member, which is then
+ * repaired from the others. Each proof of corruption is a {@link io.mooring.damage.Damage}, which
+ * is persisted as a corruption marker in the data directory. A marked member does not participate
+ * in Raft. Start with {@link io.mooring.damage.ComparisonDecision} and {@link
+ * io.mooring.damage.RepairDecision}.
  *
  * <pre>
  *   state      event                                             next state
  *   ---------  ------------------------------------------------  --------------------------------
- *   serving    a voter has another hash                          disputed; verifies its store
- *   disputed   a majority has this member's hash                 serving
- *   disputed   that voter agrees again, or is removed            serving
- *   disputed   that voter is marked, and was not verified or     serving
- *              CORRUPT is raised
- *   disputed   a restart, or that voter is silent                disputed
- *   disputed   another member needs a store                      disputed; gives none
- *   disputed   a majority of verified voters has another hash    marked OUTVOTED
- *   disputed   verified voters disagree, no majority can form    disputed; raises CORRUPT
+ *   serving    a voter reports a different state hash            mismatch; verifies its store
+ *   mismatch   a majority has this member's hash                 serving
+ *   mismatch   that voter agrees again, or is removed            serving
+ *   mismatch   that voter is marked, and either it had not       serving
+ *              verified its store or CORRUPT is raised
+ *   mismatch   a restart, or that voter is unresponsive          mismatch
+ *   mismatch   another member needs a store                      mismatch; does not send its store
+ *   mismatch   a majority of verified voters has another hash    marked OUTVOTED
+ *   mismatch   verified voters disagree, no majority can form    mismatch; raises CORRUPT
  *   any        the store fails a check                           marked STORE
- *   any        the log fails a check, or was set back            marked LOG
+ *   any        the Raft log fails a check, or was rolled back    marked LOG
  *   any        the others contradict a committed entry           marked CONTRADICTED
- *   any        a full disk, a lack of memory, a crash            unchanged: no proof
- *   marked     a start, if CONTRADICTED, alone, damaged twice    marked; exits, and names the way
- *              in a day, or LOG without join
- *   marked     another start, if STORE or OUTVOTED               fetching
- *   marked     another start, if LOG                             leaving
- *   marked     mooring verify passes, if STORE                   serving, at the next start
- *   marked     mooring recover                                   serving, as a cluster of one
- *   fetching   a verified store that fits the log has arrived    serving
- *   leaving    the others have a quorum without this member      empty; joins under a new id
+ *   any        a full disk, out of memory, or a crash            unchanged: nothing is proven
+ *   marked     startup, if CONTRADICTED, the only member,        marked; exits with instructions
+ *              corrupt twice in a day, or LOG without join
+ *   marked     any other startup, if STORE or OUTVOTED           fetching
+ *   marked     any other startup, if LOG                         leaving
+ *   marked     mooring verify passes, if STORE                   serving, from the next startup
+ *   marked     mooring recover                                   serving, as a one-member cluster
+ *   fetching   a verified store that fits the Raft log arrives   serving
+ *   leaving    the others have a quorum without this member      empty; joins with a new ID
  *   fetching,  a crash                                           marked
  *   leaving
  * </pre>
  *
  * <pre>
  *   ComparisonDecision, RepairDecision   the rules, as pure functions
- *   Dispute                              what a member remembers between two comparisons
- *   StateComparison                      asks and answers for hashes, on a running member
- *   RepairSearch, StoreRepair            ask for help, and install a store, on a marked member
- *   RepairService                        helps, on a running member
+ *   Dispute                              the mismatch that a member remembers between comparisons
+ *   StateComparison                      exchanges state hashes, on a running member
+ *   RepairSearch, StoreRepair            request help and install a store, on a marked member
+ *   RepairService                        serves repair requests, on a running member
  * </pre>
  *
  * <p>Internal: not a supported API.

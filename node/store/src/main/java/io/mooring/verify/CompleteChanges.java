@@ -8,12 +8,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over changes that fails rather than skip a lost one. Above the compact revision, each
- * revision has a change, and the changes of a revision are numbered from 0 without a gap. The
- * compact revision itself may lack any: etcd removes some, and a bumped revision has none.
+ * A change cursor that fails instead of skipping a lost change. Every revision above the compact
+ * revision has at least one change, and the changes within a revision are numbered consecutively
+ * from 0. The compact revision itself may be missing any of its changes: etcd removes some, and a
+ * bumped revision has none.
  *
- * <p>Numbers cannot show that only the last changes of a revision are lost. The engines' checks of
- * pages and blocks find that, and so does {@link ContentCheck}.
+ * <p>The numbering cannot reveal the loss of only the last changes of a revision. The engines' page
+ * and block checks detect that case, as does {@link ContentCheck}.
  */
 public final class CompleteChanges implements ChangeCursor {
 
@@ -21,7 +22,7 @@ public final class CompleteChanges implements ChangeCursor {
   private final long toMain;
   private final LongSupplier oldest;
 
-  // The next change has this revision, or is the first of the next main revision.
+  // The next change must have this revision, or be the first change of the next main revision.
   private long main;
   private int sub;
 
@@ -34,12 +35,12 @@ public final class CompleteChanges implements ChangeCursor {
   }
 
   /**
-   * Opens {@link VersionReader#changes}; {@link #next} throws a proof of {@link StoreDamage} at a
-   * gap.
+   * Opens and wraps {@link VersionReader#changes}. At a gap, {@link #next} throws the exception
+   * created by {@link StoreDamage}.
    *
-   * @param toMain at most the reader's revision
-   * @param oldest the compact revision, or a lower one whose pin is intact. It is asked at a gap,
-   *     since a pin may break during the read
+   * @param toMain must not exceed the reader's revision
+   * @param oldest returns the compact revision, or a lower revision whose pin is intact. It is
+   *     evaluated when a gap is found, because a pin may break during the read
    */
   public static ChangeCursor of(
       VersionReader reader, Revision from, long toMain, LongSupplier oldest) {
@@ -74,7 +75,7 @@ public final class CompleteChanges implements ChangeCursor {
     return foundMain > main && (lastSkipped == lastMain() || lastSkipped <= gapsThrough());
   }
 
-  /** The highest main revision that needs no further change. */
+  /** Returns the highest main revision for which no more changes are required. */
   private long lastMain() {
     return sub == 0 ? main - 1 : main;
   }

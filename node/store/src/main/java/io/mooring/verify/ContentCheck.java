@@ -24,8 +24,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks one state of any engine, in slices. It reads every record with its value, which makes the
- * engine verify its checksums. Sums of digests then show records that are missing or outdated:
+ * Checks one state of any engine, in slices. It reads every record and its value, which makes the
+ * engine verify their checksums. It then detects missing or stale records by comparing sums of
+ * digests:
  *
  * <pre>
  *   rows of the small tables                        = the stored sum "rows"
@@ -34,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  *   keys at the compact revision + later changes    = live keys
  * </pre>
  *
- * <p>In the last one a put adds its version and subtracts the one before it, and a delete subtracts
- * the version that the store returns for the revision before. So memory is constant, and only
- * deletes need a lookup.
+ * <p>In the last equation, a put adds its own version and subtracts the previous one, and a delete
+ * subtracts the version that the store returns for the preceding revision. Memory use is therefore
+ * constant, and only deletes need a lookup.
  */
 final class ContentCheck {
 
@@ -74,23 +75,26 @@ final class ContentCheck {
   private long liveSum;
   private long liveKeys;
 
-  // Each of these is 0 at the end.
+  // In an intact store, each of these ends up at 0.
   private long historyBalance;
   private long leaseBalance;
   private long unattachedKeys;
 
-  /** The puts of the current revision, whose keys the same transaction may delete. */
+  /** The puts of the current revision, kept because the same transaction may delete their keys. */
   private final List<Put> puts = new ArrayList<>();
 
-  /** Earlier such puts by key. Only a delete moves them here, so most are never hashed. */
+  /**
+   * Earlier puts of the current revision, by key. They move here from {@link #puts} only when a
+   * delete is seen, so most puts are never hashed.
+   */
   private Map<ByteBuffer, Long> putTerms = new HashMap<>();
 
   private record Put(ByteBuffer key, long term) {}
 
   /**
-   * Begins with the state of a snapshot.
+   * Creates a check of the snapshot's state.
    *
-   * @param compactRevision from which the history must be complete
+   * @param compactRevision the revision from which the history must be complete
    */
   ContentCheck(Snapshot snapshot, long compactRevision) {
     state = snapshot.state();
@@ -103,17 +107,23 @@ final class ContentCheck {
     mayBeRestored = snapshot.tableGet(Table.META, AuthTable.stateKey()) != null;
   }
 
-  /** Small tables have no revisions, so their slices must come from the first snapshot. */
+  /**
+   * Whether the next slice must be read from the first snapshot. That is the case for the small
+   * tables, which are not versioned.
+   */
   boolean needsFirstSnapshot() {
     return part == Part.TABLES;
   }
 
-  /** Returns the oldest revision that further slices read. A delete needs the one before it. */
+  /**
+   * Returns the oldest revision that the remaining slices will read. Checking a delete requires the
+   * preceding revision.
+   */
   long oldestNeeded() {
     return Math.max(oldest, fromChange.main() - 1);
   }
 
-  /** Checks the next slice, and returns whether there is another. */
+  /** Checks the next slice, and returns whether more remain. */
   boolean step(Snapshot snapshot) {
     sliceRecords = 0;
     sliceBytes = 0;
@@ -134,7 +144,9 @@ final class ContentCheck {
     return part != Part.DONE;
   }
 
-  /** Returns whether it has reached the end, like the other reads. */
+  /**
+   * Reads one slice of the tables. Like the other read methods, returns whether it reached the end.
+   */
   private boolean readTables(Snapshot snapshot) {
     for (; tableIndex < TABLES.length; tableIndex++) {
       Table table = TABLES[tableIndex];
@@ -168,8 +180,8 @@ final class ContentCheck {
         pass(key);
         int bytes = key.length;
         if (step == Step.VERSION) {
-          // Until the payload is read, an engine may infer an old version's numbers from its
-          // successor.
+          // Read the payload first. Until then, an engine may infer an old version's metadata from
+          // its successor.
           bytes += at.payload().remaining();
           sink.accept(key, at);
         }
@@ -257,8 +269,9 @@ final class ContentCheck {
       throw StoreDamage.found(
           "its history from revision " + oldest + " does not match its current keys");
     }
-    // A backup of etcd may have keys whose lease is gone. They get no row, not even when that id is
-    // granted again. The only trace of a restore is that it writes the state of authentication.
+    // An etcd backup may contain keys whose lease no longer exists. Such keys get no LEASE_KEY row,
+    // even if that lease ID is granted again. The only sign that a store was restored is that a
+    // restore writes the authentication state.
     if (leaseBalance != 0 && !(mayBeRestored && unattachedKeys > 0)) {
       throw StoreDamage.found("its leases and their attached keys are inconsistent");
     }
@@ -271,7 +284,10 @@ final class ContentCheck {
     }
   }
 
-  /** Moves the position past a key. Keys out of order could make the slices repeat for ever. */
+  /**
+   * Advances the position past a key. Rejects out-of-order keys, which could otherwise make the
+   * slices repeat forever.
+   */
   private void pass(byte[] key) {
     if (Arrays.compareUnsigned(key, fromKey) < 0) {
       throw StoreDamage.found("its keys are out of order");

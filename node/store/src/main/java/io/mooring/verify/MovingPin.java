@@ -4,10 +4,11 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry.Pin;
 
 /**
- * The pin of a reader that walks the history from old to new. What the reader has passed can be
- * freed, so one that is faster than the writes never takes their space, however long it runs.
+ * A pin for a reader that scans the history from oldest to newest. The history behind the reader
+ * can be reclaimed, so a reader that outpaces the writes never deprives them of space, however long
+ * it runs.
  *
- * <p>One thread at a time changes it; any may read it.
+ * <p>Only one thread at a time may modify it, but any thread may read it.
  */
 public final class MovingPin implements AutoCloseable {
 
@@ -17,7 +18,9 @@ public final class MovingPin implements AutoCloseable {
     pin = first;
   }
 
-  /** Releases the history below a revision, and sets a new deadline. A broken pin stays broken. */
+  /**
+   * Releases the history below {@code revision} and sets a new deadline. A broken pin stays broken.
+   */
   public void advance(long revision, long deadlineNs) {
     Pin old = pin;
     if (revision <= old.revision()) {
@@ -26,7 +29,7 @@ public final class MovingPin implements AutoCloseable {
     }
     Pin next = old.above(revision, deadlineNs);
     if (old.broken()) {
-      next.close(); // its revision may be gone already
+      next.close(); // its revision may already be gone
     } else {
       pin = next;
       old.close();

@@ -17,31 +17,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies the live store in the background: once a day, and on request. Damage goes to the {@link
- * FatalHandler}. A pass that fails in any other way is repeated, and one whose engine a snapshot
- * has replaced begins again with the new engine.
+ * Verifies the live store in the background, once a day and on request. Corruption is reported to
+ * the {@link FatalHandler}. A pass that fails for any other reason is retried. If a Raft snapshot
+ * replaces the engine during a pass, the pass restarts on the new engine.
  *
- * <p>Any thread may call it; its state is confined to its loop.
+ * <p>Its methods may be called from any thread, and its state is confined to its loop.
  */
 public final class Scrubber {
 
   private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
 
-  /** From the end of a pass to the start of the next. */
+  /** Time between the end of one pass and the start of the next. */
   static final long INTERVAL_NS = TimeUnit.DAYS.toNanos(1);
 
   static final long RETRY_NS = TimeUnit.MINUTES.toNanos(1);
 
-  /** A pause is so many times as long as the step before it, which leaves 2.5 % of one thread. */
+  /**
+   * Each pause lasts this many times as long as the preceding step, which limits a pass to 2.5% of
+   * one thread.
+   */
   private static final int PAUSE_FACTOR = 39;
 
   /**
-   * Applies instead while the store grows because of the pass, see {@link
+   * Replaces {@link #PAUSE_FACTOR} while the pass is causing the store to grow; see {@link
    * StoreVerifier#holdsSpace}.
    */
   private static final int SHORT_PAUSE_FACTOR = 3;
 
-  /** A step may have included a pause of the whole process. */
+  /** Caps each pause, because a step's duration may include a pause of the whole process. */
   private static final long MAX_PAUSE_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final Loop loop;
@@ -50,7 +53,10 @@ public final class Scrubber {
   private final LongSupplier unixMs;
   private final FatalHandler fatal;
 
-  /** The callers that the running pass answers, and those that came after its start. */
+  /**
+   * The callers that wait for the current pass. Those that arrived after it started are in {@link
+   * #waiting}.
+   */
   private final List<Promise<Void>> served = new ArrayList<>();
 
   private final List<Promise<Void>> waiting = new ArrayList<>();
@@ -60,16 +66,16 @@ public final class Scrubber {
   private long beganNs;
   private Loop.Timer next = () -> {};
 
-  /** Why no pass runs any more. */
+  /** Why the scrubber has stopped; null until then. */
   private @Nullable Throwable ended;
 
   private volatile long lastCompletedUnixMs;
 
   /**
-   * Creates a scrubber; nothing runs yet.
+   * Creates an idle scrubber.
    *
-   * @param loop its tasks may block
-   * @param live the engine of the newest view
+   * @param loop a loop whose tasks may block
+   * @param live returns the engine of the latest view
    */
   public Scrubber(
       Loop loop,
@@ -85,9 +91,10 @@ public final class Scrubber {
   }
 
   /**
-   * Starts the daily passes. Requests work without them.
+   * Schedules the daily passes. On-demand verification works without calling this.
    *
-   * @param verified whether the start has just verified the store; otherwise a pass begins now
+   * @param verified whether the store was just verified at startup; if not, a pass starts
+   *     immediately
    * @param afterPass runs on the loop after each complete pass
    */
   public void start(boolean verified, Runnable afterPass) {
@@ -104,11 +111,11 @@ public final class Scrubber {
   }
 
   /**
-   * Verifies the store without pauses, in a complete pass that begins after this call.
+   * Verifies the store at full speed, in a complete pass that starts after this call.
    *
-   * @param caller the loop on which the future completes
-   * @return succeeds if the store is sound; fails after damage was reported, and after {@link
-   *     #stop}
+   * @param caller the event loop on which the future completes
+   * @return succeeds if the store is intact; fails once corruption has been reported or {@link
+   *     #stop} has been called
    */
   public Future<Void> verifyNow(Loop caller) {
     Promise<Void> promise = caller.promise();
@@ -127,7 +134,7 @@ public final class Scrubber {
     return promise.future();
   }
 
-  /** Begins a throttled pass, unless one is running. */
+  /** Starts a throttled pass unless a pass is already running. */
   public void verifySoon() {
     loop.execute(
         () -> {
@@ -137,19 +144,25 @@ public final class Scrubber {
         });
   }
 
-  /** Reports the failure of any read, if it proves damage to the engine that is still live. */
+  /**
+   * Reports a failed read to the fatal handler if it proves corruption and its engine is still the
+   * live one.
+   */
   public void readFailed(MvccEngine engine, Throwable cause) {
     if (StoreDamage.proofIn(cause) != null && engine.base() == live.get().base()) {
       fatal.fatal("reading the store", cause);
     }
   }
 
-  /** When the last complete verification has ended, that of the start included; 0 for none. */
+  /**
+   * Returns when the last complete verification finished, including the one at startup, or 0 if
+   * none has.
+   */
   public long lastCompletedUnixMs() {
     return lastCompletedUnixMs;
   }
 
-  /** Stops after the current step, and releases what the pass holds. */
+  /** Stops after the current step, and releases the resources of the current pass. */
   public void stop() {
     loop.execute(() -> end(new CancellationException("this member is shutting down")));
   }

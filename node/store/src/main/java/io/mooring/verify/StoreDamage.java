@@ -4,13 +4,14 @@ import io.mooring.api.storage.EngineException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proofs that a store is damaged: an {@link EngineException} of kind {@code CORRUPT}, and no other.
+ * Creates and recognizes proofs of store corruption. Only an {@link EngineException} of kind {@code
+ * CORRUPT} is such a proof.
  */
 public final class StoreDamage {
 
   private StoreDamage() {}
 
-  /** Returns the proof of damage among a failure and its causes, or null. */
+  /** Returns the proof of corruption in a failure's cause chain, or null if there is none. */
   public static @Nullable EngineException proofIn(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof EngineException fault && fault.kind() == EngineException.Kind.CORRUPT) {

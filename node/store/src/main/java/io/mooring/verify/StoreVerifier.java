@@ -11,23 +11,23 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One verification of a store, in short steps beside its reads and writes. The engine's {@link
- * FileCheck} comes first, so that no read follows a damaged page. Then a {@link ContentCheck} reads
- * the newest state. Each step has an engine snapshot of its own, under a pin: one that stayed open
- * would keep the engine from reusing space.
+ * Verifies a store once, in short steps that run alongside its reads and writes. The engine's
+ * {@link FileCheck} runs first, so that no read follows a pointer in a corrupt page. A {@link
+ * ContentCheck} then reads the latest state. Each step opens its own engine snapshot while a pin
+ * protects the history, because a long-lived snapshot would prevent the engine from reusing space.
  *
- * <p>Steps run one after the other, on any threads, and block.
+ * <p>Steps block. They may run on any thread, but only one at a time.
  */
 public final class StoreVerifier implements AutoCloseable {
 
-  /** How long history is kept without a further step. */
+  /** How long the history stays pinned after each step. */
   static final long PIN_NS = TimeUnit.MINUTES.toNanos(10);
 
   private final MvccEngine engine;
   private final PinRegistry pins;
   private final LongSupplier nowNs;
 
-  /** Null when the files are checked. */
+  /** Null once the file check has finished. */
   private @Nullable FileCheck files;
 
   private @Nullable ContentCheck content;
@@ -35,10 +35,10 @@ public final class StoreVerifier implements AutoCloseable {
   private @Nullable Snapshot snapshot;
 
   /**
-   * Prepares the verification of a store that is in use.
+   * Creates a verifier for a store that is in use.
    *
-   * @param pins those that the engine respects
-   * @param nowNs the clock by which they expire
+   * @param pins the pin registry that the engine honors
+   * @param nowNs the clock by which the pins expire
    */
   public StoreVerifier(MvccEngine engine, PinRegistry pins, LongSupplier nowNs) {
     this.engine = engine.base();
@@ -47,27 +47,27 @@ public final class StoreVerifier implements AutoCloseable {
     this.files = this.engine.checkFiles();
   }
 
-  /** Prepares the verification of a store that has no writer, and so needs no pin. */
+  /** Creates a verifier for a store that has no writer and therefore needs no pin. */
   public StoreVerifier(MvccEngine engine) {
     this(engine, new PinRegistry(), () -> 0);
   }
 
   /**
-   * Verifies all of a store that has no writer. Blocks.
+   * Fully verifies a store that has no writer. Blocks.
    *
-   * @throws EngineException of kind {@code CORRUPT} if it is damaged
+   * @throws EngineException of kind {@code CORRUPT} if the store is corrupt
    */
   public static void verify(MvccEngine engine) {
     try (StoreVerifier verifier = new StoreVerifier(engine)) {
       while (verifier.step()) {
-        // without a pause
+        // no throttling
       }
     }
   }
 
   /**
-   * Verifies only what a start reads anyway: members, leases, users and alarms. A member that had
-   * lost the rows of the others would elect itself. Blocks.
+   * Verifies only the tables that startup reads anyway: members, leases, users and alarms. This
+   * matters because a member that lost the other members' rows would elect itself. Blocks.
    */
   public static void verifyTables(MvccEngine engine) {
     try (Snapshot snapshot = engine.snapshot()) {
@@ -77,13 +77,14 @@ public final class StoreVerifier implements AutoCloseable {
   }
 
   /**
-   * Returns whether a state that is being loaded would be sound with a compact revision. Blocks.
+   * Returns whether a state that is being loaded would pass the content check with the given
+   * compact revision. Blocks.
    */
   public static boolean isSoundFrom(Snapshot loaded, long compactRevision) {
     try {
       ContentCheck check = new ContentCheck(loaded, compactRevision);
       while (check.step(loaded)) {
-        // without a pause
+        // no throttling
       }
       return true;
     } catch (EngineException e) {
@@ -95,11 +96,11 @@ public final class StoreVerifier implements AutoCloseable {
   }
 
   /**
-   * Verifies the next part.
+   * Runs the next step.
    *
-   * @return whether there is more to verify
-   * @throws EngineException of kind {@code CORRUPT} if the store is damaged. No other failure is a
-   *     proof
+   * @return whether more steps remain
+   * @throws EngineException of kind {@code CORRUPT} if the store is corrupt. No other failure
+   *     proves corruption
    */
   public boolean step() {
     if (files != null) {
@@ -121,7 +122,7 @@ public final class StoreVerifier implements AutoCloseable {
       pin.advance(content.oldestNeeded(), deadlineNs);
     }
     if (pin == null || pin.broken()) {
-      close(); // history may be gone, so the next step begins with a newer state
+      close(); // the history may be gone, so the next step restarts from a newer state
       return true;
     }
     boolean more = checkSlice(content, snapshot, pin);
@@ -136,13 +137,13 @@ public final class StoreVerifier implements AutoCloseable {
       return check.step(from);
     } catch (RuntimeException e) {
       if (held.broken()) {
-        return true; // no proof; the next step begins again
+        return true; // not proof of corruption; the next step restarts
       }
       throw e;
     }
   }
 
-  /** Whether the engine cannot reuse or reclaim space until this verification has advanced. */
+  /** Whether this verification currently prevents the engine from reusing or reclaiming space. */
   boolean holdsSpace() {
     return snapshot != null || (pin != null && engine.state().compactRevision() > pin.revision());
   }

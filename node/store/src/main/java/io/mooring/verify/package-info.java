@@ -1,7 +1,8 @@
 /**
- * Finds damage in a store. {@link io.mooring.verify.StoreVerifier} is the only verifier: a start, a
- * backup, a received snapshot and the {@link io.mooring.verify.Scrubber} all run it, on threads
- * that may block. Nothing here changes a store, or decides what follows from damage.
+ * Detects corruption in a store. Start with {@link io.mooring.verify.StoreVerifier}, the only
+ * verifier. It is used at startup, for backups, for received Raft snapshots and by the {@link
+ * io.mooring.verify.Scrubber}, always on threads that may block. Nothing in this package modifies a
+ * store or decides how to react to corruption.
  *
  * <p>Internal: not a supported API.
  */

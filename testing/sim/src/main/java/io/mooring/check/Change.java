@@ -5,7 +5,7 @@ import io.mooring.api.mvccpb.KeyValue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One committed change of a key, as a watcher of all keys receives it.
+ * A committed change to one key, as a watcher of all keys would receive it.
  *
  * @param revision the revision of the change
  * @param key the changed key
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public record Change(
     long revision, String key, @Nullable String value, long createRevision, long version) {
 
-  /** Returns the change that a watch event reports. */
+  /** Converts a watch event. */
   public static Change of(Event event) {
     KeyValue kv = event.getKv();
     boolean delete = event.getType() == Event.EventType.DELETE;

@@ -7,14 +7,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All committed changes in order, and the state of each object at any revision.
+ * The ordered sequence of all committed changes, which gives the state of each object at any
+ * revision.
  *
- * <p>The key of a list's element is the list's name, a slash and the element's value. Every other
+ * <p>A list element's key consists of the list's name, a slash and the element's value. Every other
  * key is a register.
  */
 public final class CommittedLog {
 
-  /** Revision before the first write of a new store. */
+  /** The revision of a new store before its first write. */
   private static final long FIRST_REVISION = 1;
 
   private final List<Change> changes;
@@ -37,22 +38,20 @@ public final class CommittedLog {
     }
   }
 
-  /** Returns the changes in order. */
   public List<Change> changes() {
     return changes;
   }
 
-  /** Returns the newest revision in the log. */
   public long lastRevision() {
     return changes.isEmpty() ? FIRST_REVISION : changes.get(changes.size() - 1).revision();
   }
 
-  /** Returns the change that wrote a value into an object, or null if there is none. */
+  /** Returns the change that wrote {@code value} to an object, or null if there is none. */
   @Nullable Change of(String object, String value) {
     return byValue.get(object + "=" + value);
   }
 
-  /** Returns the change of an object at a revision, or null if that revision did not change it. */
+  /** Returns the change that a revision made to an object, or null if it made none. */
   @Nullable Change at(String object, long revision) {
     List<Change> all = byObject.getOrDefault(object, List.of());
     int count = countUpTo(all, revision);
@@ -74,8 +73,8 @@ public final class CommittedLog {
   }
 
   /**
-   * Checks the log by itself: it skips no revision and has no value twice, and the version and
-   * create revision of each key follow from the changes before.
+   * Checks the log's internal consistency: no revision is skipped, no value is written twice, and
+   * each key's version and create revision follow from its earlier changes.
    */
   public void checkShape(Report report) {
     report.judged("committed changes", changes.size());

@@ -9,20 +9,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives facts from the operations on one object before any search: which revision wrote which
- * value, and therefore which writes of unknown outcome took effect.
+ * Preprocesses the operations on one object before the linearizability search. It infers which
+ * revision wrote each value, and from that, which writes with an unknown outcome took effect.
  *
  * <pre>
- *   unknown write, its value seen       it happened before the first answer that shows it
- *   unknown write, never seen           may be taken as never applied: were it applied, some
- *                                       later write would have replaced it unseen, and leaving
- *                                       it out changes no answer
- *   unknown read, failed operation      tell nothing
- *   unknown delete                      stays open: it may happen at any later time, or never
+ *   unknown write, value observed       took effect before the first response that shows it
+ *   unknown write, never observed       treated as never applied: if it was applied, a later
+ *                                       write replaced it before anyone read it, so omitting
+ *                                       it changes no response
+ *   unknown read, failed operation      provide no information
+ *   unknown delete                      stays open: it may take effect at any later time, or never
  * </pre>
  *
- * The second row holds only if every compare-and-set expects a revision that some answer has shown.
- * Our workloads do so, and this class rejects any other expectation.
+ * <p>The second rule is valid only if every compare-and-set expects a revision that appeared in
+ * some response. Our workloads guarantee that, and this class rejects any other expected revision.
  */
 final class Facts {
 
@@ -30,7 +30,7 @@ final class Facts {
   private final Map<String, Long> modOf = new HashMap<>();
   private final Map<Long, String> valueAt = new HashMap<>();
 
-  /** Time at which the first answer that shows a value arrived. */
+  /** For each value, the arrival time of the first response that showed it. */
   private final Map<String, Long> seenNs = new HashMap<>();
 
   private @Nullable String problem;
@@ -40,9 +40,9 @@ final class Facts {
   /**
    * The operations that the search must order, or the reason why no order exists.
    *
-   * @param known operations that must have a place in the order
-   * @param open deletes that may have a place in the order
-   * @param problem null when the facts agree
+   * @param known operations that must appear in the order
+   * @param open deletes that may or may not appear in the order
+   * @param problem the contradiction that was found; null if there is none
    */
   record Resolved(List<Operation> known, List<Operation> open, @Nullable String problem) {}
 
@@ -100,7 +100,7 @@ final class Facts {
     }
   }
 
-  /** A compare-and-set that succeeded proves that the version it expected existed. */
+  /** A successful compare-and-set proves that its expected version existed. */
   private void noteExpectation(Operation operation) {
     if (operation.kind() != Kind.CAS || operation.expectedMod() == 0) {
       return;

@@ -7,18 +7,18 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Checks that no lease ends early. A renewal takes effect after the client sends it, and a delete
- * happens before a watcher sees it. So if a watcher sees the delete less than one time-to-live
- * after the client sent the renewal, the lease ended too early by any clock.
+ * Checks that no lease expires early. A renewal takes effect after the client sends it, and a
+ * delete happens before a watcher sees it. If a watcher sees the delete less than one TTL after the
+ * client sent the renewal, the lease therefore expired early by any clock.
  */
 public final class LeaseCheck {
 
   private LeaseCheck() {}
 
   /**
-   * Checks leases.
+   * Checks the given leases.
    *
-   * @param watchers tapes that may contain the deletes of the leases' keys
+   * @param watchers watch histories that may contain the deletes of the leases' keys
    */
   public static void check(List<LeaseTape> leases, List<WatchTape> watchers, Report report) {
     Map<String, Long> goneNs = goneNs(watchers);

@@ -3,19 +3,19 @@ package io.mooring.check;
 import java.util.List;
 
 /**
- * The history of a lease that is never revoked, as a client saw it.
+ * A client's history of a lease that is never revoked.
  *
- * @param leaseId the lease's id
+ * @param leaseId the lease ID
  * @param key the key that is attached to the lease from the start
- * @param renewals the answered grant and keep-alives
+ * @param renewals the grant and keep-alives that received a response
  */
 public record LeaseTape(long leaseId, String key, List<Renewal> renewals) {
 
   /**
-   * An answered grant or keep-alive.
+   * A grant or keep-alive that received a response.
    *
-   * @param callNs the time at which the client sent the request
-   * @param ttlSeconds the time-to-live in the answer; 0 if the lease no longer existed
+   * @param callNs when the client sent the request
+   * @param ttlSeconds the TTL in the response; 0 if the lease no longer existed
    */
   public record Renewal(long callNs, long ttlSeconds) {}
 }

@@ -11,29 +11,29 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Checks a history for strict serializability, one object at a time. This is enough because every
- * operation touches one object, and a history is linearizable exactly when its part for each object
- * is (Herlihy and Wing). {@link RevisionOrder} checks the revisions, across all objects.
+ * Checks a history for strict serializability, one object at a time. That is sufficient because
+ * every operation touches a single object, and a history is linearizable if and only if each
+ * object's subhistory is (Herlihy and Wing). {@link RevisionOrder} checks revisions across objects.
  */
 public final class Linearizability {
 
-  /** Name under which the report counts the checked operations. */
+  /** Name of the report counter for checked operations. */
   public static final String JUDGED = "linearizable operations";
 
   private static final int MAX_STATES = 1_000_000;
 
   private Linearizability() {}
 
-  /** Checks a history, except for its serializable reads and its reads at old revisions. */
+  /** Checks a history, ignoring serializable reads and reads at past revisions. */
   public static void check(List<Operation> history, Report report) {
     check(history, report, MAX_STATES);
   }
 
   /**
-   * Checks a history.
+   * Checks a history with a custom memory limit.
    *
-   * @param maxStates limit on the states kept in memory for each object; a search that reaches it
-   *     is reported as a problem
+   * @param maxStates the maximum number of states to keep in memory per object; a search that
+   *     reaches it is reported as a problem
    */
   public static void check(List<Operation> history, Report report, int maxStates) {
     Map<String, List<Operation>> byObject = new TreeMap<>();

@@ -12,24 +12,23 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches for an order of the operations on one object that the model allows and that respects
- * real time. The algorithm is by Wing and Gong, with an addition by Lowe: the search remembers each
- * pair of a set of placed operations and the state after them, and tries it only once.
+ * Searches for an order of one object's operations that satisfies the model and respects real time.
+ * This is Wing and Gong's algorithm with Lowe's memoization: the search remembers each
+ * configuration (a set of placed operations and the resulting state) and explores it only once.
  *
- * <p>An operation may come next if no other unplaced operation returned before its call. The search
- * is depth first and tries the candidate with the lowest revision first. For a correct store this
- * candidate is nearly always the right one, so the search rarely has to go back.
+ * <p>An operation may come next if no other unplaced operation returned before it was called. The
+ * search is depth-first and tries the candidate with the lowest revision first. For a correct store
+ * that is nearly always the right choice, so the search rarely backtracks.
  *
- * <p>Open operations have no answer. They may be left out and are rarely needed, so the search
- * tries them last. They must all do the same (they are deletes), so each can stand for any other
- * one that was called by then. The search therefore tries only the one called first, and only where
- * it changes the state.
+ * <p>Open operations are those without a response. They are optional and rarely needed, so the
+ * search tries them last. They must all have the same effect (they are deletes), which makes all
+ * that have been called so far interchangeable. The search therefore tries only the earliest, and
+ * only where it changes the state.
  *
  * @param <S> the model's state
  */
 final class Linearizer<S> {
 
-  /** How a search ends. */
   enum Verdict {
     LINEARIZABLE,
     NOT_LINEARIZABLE,
@@ -41,13 +40,13 @@ final class Linearizer<S> {
    * A verdict and, unless it is {@code LINEARIZABLE}, an explanation: the longest order that was
    * found, or the limit that was reached.
    *
-   * @param states number of pairs that were tried
+   * @param states the number of configurations explored
    */
   record Result(Verdict verdict, String explanation, long states) {}
 
   /**
-   * The set of placed operations and the state after them. The words before {@code firstWord} are
-   * left out, since all their operations are placed.
+   * A set of placed operations and the resulting state. The bit set's words before {@code
+   * firstWord} are omitted, because all of their operations are placed.
    */
   private record Configuration(int firstWord, long[] words, Object state) {
     @Override
@@ -64,7 +63,7 @@ final class Linearizer<S> {
     }
   }
 
-  /** A place in the order: its candidates, how many of them were tried, and the state before it. */
+  /** A position in the order: its candidates, how many have been tried, and the preceding state. */
   private static final class Place<S> {
     final int[] candidates;
     final S before;
@@ -91,8 +90,9 @@ final class Linearizer<S> {
    * Creates a search.
    *
    * @param known operations that must all be placed
-   * @param open operations that may be placed, at any time after their call; all must do the same
-   * @param maxStates limit on the pairs kept in memory
+   * @param open operations that may be placed at any time after their call; all must have the same
+   *     effect
+   * @param maxStates the maximum number of configurations to keep in memory
    */
   Linearizer(ObjectModel<S> model, List<Operation> known, List<Operation> open, int maxStates) {
     this.model = model;
@@ -103,7 +103,7 @@ final class Linearizer<S> {
     operations.addAll(open.stream().sorted(Comparator.comparingLong(Operation::callNs)).toList());
   }
 
-  /** Runs the search. It can run only once. */
+  /** Runs the search. May be called only once. */
   Result run() {
     Deque<Place<S>> order = new ArrayDeque<>();
     order.push(new Place<>(candidates(), model.initial()));
@@ -131,9 +131,9 @@ final class Linearizer<S> {
   }
 
   /**
-   * Places the next candidate that fits here.
+   * Places the next candidate that is valid at this position.
    *
-   * @return the state after it, or null if no candidate is left
+   * @return the resulting state, or null if no candidate is left
    */
   private @Nullable S tryNext(Place<S> place) {
     while (place.tried < place.candidates.length) {
@@ -160,8 +160,8 @@ final class Linearizer<S> {
   }
 
   /**
-   * Returns the unplaced operations that were called before the first of them returned, the most
-   * likely one first.
+   * Returns the unplaced operations that were called before any unplaced operation returned, most
+   * likely candidate first.
    */
   private int[] candidates() {
     long firstReturnNs = Operation.NEVER;

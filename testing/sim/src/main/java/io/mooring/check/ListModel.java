@@ -4,13 +4,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The model of a list. Every append puts a new key under a prefix, and a read returns the keys
- * under it in order of mod revision.
+ * Models a list. Each append puts a new key under a prefix, and a read returns the keys under that
+ * prefix in mod revision order.
  */
 final class ListModel implements ObjectModel<ListModel.State> {
 
   /**
-   * An immutable list that shares its earlier elements with the list before the last append.
+   * An immutable linked list, in which an append shares all earlier elements.
    *
    * @param size the number of elements
    * @param last the newest element; null if the list is empty

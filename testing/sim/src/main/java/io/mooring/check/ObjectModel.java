@@ -3,19 +3,18 @@ package io.mooring.check;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The specification of an object, one operation at a time. {@link Linearizer} checks a history
- * against it.
+ * The sequential specification of an object, against which {@link Linearizer} checks a history.
  *
- * @param <S> the object's state; immutable, with equals and hashCode
+ * @param <S> the object's state, which must be immutable and implement {@code equals} and {@code
+ *     hashCode}
  */
 interface ObjectModel<S> {
 
-  /** Returns the state before any operation. */
   S initial();
 
   /**
-   * Returns the state after an operation, or null if the operation's answer is impossible in this
-   * state.
+   * Returns the state after an operation, or null if the operation's response is impossible in
+   * {@code state}.
    */
   @Nullable S step(S state, Operation operation);
 }

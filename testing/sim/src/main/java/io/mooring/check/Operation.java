@@ -4,24 +4,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of a client and its answer. Times are nanoseconds of one monotonic clock shared by all
- * clients of a history.
+ * A client request and its response. Times are in nanoseconds, on one monotonic clock that all
+ * clients of a history share.
  *
- * @param client the number of the client
- * @param object the register or list; see the package's description
+ * @param client the client's number
+ * @param object the register or list; see the package documentation
  * @param kind the requested operation
- * @param mode how fresh the answer must be; always {@code LINEARIZABLE} for writes
+ * @param mode the required consistency; always {@code LINEARIZABLE} for writes
  * @param value the value to write; null for reads and deletes
- * @param expectedMod the mod revision that a compare-and-set requires, 0 for "absent"
- * @param callNs time just before the client sent the request
- * @param returnNs time just after the answer arrived; {@link #NEVER} without an answer, since the
- *     request may still take effect at any time
+ * @param expectedMod the mod revision that a compare-and-set requires; 0 requires the key to be
+ *     absent
+ * @param callNs the time just before the client sent the request
+ * @param returnNs the time just after the response arrived; {@link #NEVER} if there was none,
+ *     because the request may still take effect at any time
  * @param outcome what the client knows about the result
- * @param observed versions in the answer, null if the answer does not report any state. A read or a
- *     refused compare-and-set reports the state that it read, a put or delete the state before it,
- *     and an append the list after it, with the new element last
- * @param revision the revision in the answer's header, 0 without an answer; for a read at an old
- *     revision, the requested revision
+ * @param observed the versions in the response, or null if it reports no state. A read or an
+ *     unsuccessful compare-and-set reports the state that it read, a put or delete reports the
+ *     previous state, and an append reports the resulting list, with the new element last
+ * @param revision the revision in the response header, or 0 if there was no response. For a read at
+ *     a past revision, the requested revision
  */
 public record Operation(
     int client,
@@ -39,7 +40,6 @@ public record Operation(
   /** Return time of an operation whose outcome is unknown. */
   public static final long NEVER = Long.MAX_VALUE;
 
-  /** The kinds of operations. */
   public enum Kind {
     GET,
     PUT,
@@ -48,7 +48,7 @@ public record Operation(
     APPEND
   }
 
-  /** How fresh an answer must be. */
+  /** The consistency that a response must have. */
   public enum Mode {
     LINEARIZABLE,
     SERIALIZABLE,
@@ -57,18 +57,18 @@ public record Operation(
 
   /** What a client knows about the result of an operation. */
   public enum Outcome {
-    /** The store answered the read or applied the write. */
+    /** The store served the read or applied the write. */
     DONE,
     /**
-     * The comparison of a compare-and-set failed. The operation then counts as a read of the value
-     * found instead.
+     * The comparison of a compare-and-set failed. The operation then counts as a read of the actual
+     * value.
      */
     REFUSED,
-    /** An error that promises "not applied, now or later". */
+    /** An error that guarantees that the operation was not applied and never will be. */
     FAILED,
     /**
-     * Any other error, or no answer. The operation was applied, was not applied, or may still be
-     * applied.
+     * Any other error, or no response. The operation may or may not have been applied, and may
+     * still be applied later.
      */
     UNKNOWN
   }
@@ -78,18 +78,18 @@ public record Operation(
     return kind != Kind.GET;
   }
 
-  /** Returns whether the operation certainly has a revision of its own. */
+  /** Returns whether the operation is known to have created a revision. */
   public boolean changed() {
     boolean deletedNothing = kind == Kind.DELETE && observed != null && observed.isEmpty();
     return outcome == Outcome.DONE && writes() && !deletedNothing;
   }
 
-  /** Returns whether the operation has an answer that depends on the state of the store. */
+  /** Returns whether the operation received a response that depends on the state of the store. */
   public boolean answered() {
     return outcome == Outcome.DONE || outcome == Outcome.REFUSED;
   }
 
-  /** Returns the same write as one that was certainly applied before {@code seenNs}. */
+  /** Returns a copy of this write that is known to have been applied before {@code seenNs}. */
   Operation seenApplied(long modRevision, long seenNs) {
     return new Operation(
         client,
@@ -105,7 +105,9 @@ public record Operation(
         modRevision);
   }
 
-  /** Returns one line for reports, with times in milliseconds from the given origin. */
+  /**
+   * Returns a one-line description for reports, with times in milliseconds since {@code originNs}.
+   */
   public String describe(long originNs) {
     StringBuilder text = new StringBuilder();
     text.append("client ").append(client).append(' ').append(kind).append(' ').append(object);

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The model of a single key. Its state is the key's present version, or an empty list if the key is
+ * Models a single key. The state is the key's current version, or an empty list if the key is
  * absent.
  */
 final class RegisterModel implements ObjectModel<List<Version>> {

@@ -5,15 +5,16 @@ import io.mooring.check.Operation.Outcome;
 import java.util.List;
 
 /**
- * Checks every answer against the committed log. An acknowledged write must be in the log once, at
- * the revision in its answer, and a refused write must not be in it. The versions in an answer must
- * be those in the log at that revision, also for serializable reads and reads at old revisions.
+ * Checks every response against the committed log. An acknowledged write must appear in the log
+ * exactly once, at the revision in its response, and a rejected write must not appear. The versions
+ * in a response must match the log at that revision, even for serializable reads and reads at past
+ * revisions.
  */
 public final class Replay {
 
   private Replay() {}
 
-  /** Checks a history. {@link CommittedLog#checkShape} checks the log by itself. */
+  /** Checks a history. The log's own consistency is checked by {@link CommittedLog#checkShape}. */
   public static void check(List<Operation> history, CommittedLog log, Report report) {
     long replayed = 0;
     for (Operation operation : history) {

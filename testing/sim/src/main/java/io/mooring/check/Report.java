@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts what was checked and collects the problems that were found. Only one thread may fill it.
+ * Counts the items that were checked and collects the problems that were found. Not thread-safe.
  */
 public final class Report {
 
@@ -17,25 +17,25 @@ public final class Report {
   private final Map<String, Long> judged = new TreeMap<>();
   private final List<String> problems = new ArrayList<>();
 
-  /** Adds to the number of checked things of a kind. */
+  /** Adds {@code count} to the number of checked items of one kind. */
   public void judged(String what, long count) {
     judged.merge(what, count, Long::sum);
   }
 
-  /** Returns the number of checked things of a kind. */
+  /** Returns the number of checked items of one kind. */
   public long count(String what) {
     return judged.getOrDefault(what, 0L);
   }
 
-  /** Records a broken rule. The message starts with the rule's id, such as P1 or R4. */
-  @SuppressWarnings("AnnotateFormatMethod") // Error Prone's annotations are no dependency
+  /** Records a violation. The message starts with the rule's ID, such as P1 or R4. */
+  @SuppressWarnings("AnnotateFormatMethod") // we don't depend on Error Prone's annotations
   public void problem(String format, Object... args) {
     if (problems.size() < MAX_PROBLEMS) {
       problems.add(String.format(Locale.ROOT, format, args));
     }
   }
 
-  /** Records a broken rule unless the condition holds. */
+  /** Records a violation unless the condition holds. */
   public void check(boolean holds, String format, @Nullable Object... args) {
     if (!holds) {
       problem(format, args);

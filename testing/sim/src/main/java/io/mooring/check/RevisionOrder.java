@@ -7,16 +7,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Checks the revisions in a history's answers against real time, across all objects. Every change
- * has a revision of its own. An operation that was called after another one returned has a higher
- * revision, or at least the same one if it only reads. The check takes {@code O(n log n)}, so it
- * suits histories of any length.
+ * Checks the revisions in a history's responses against real time, across all objects. Every change
+ * must have its own revision. An operation that was called after another returned must have a
+ * higher revision, or at least the same revision if it changes nothing. The check runs in {@code
+ * O(n log n)}, so it suits histories of any length.
  */
 public final class RevisionOrder {
 
   private RevisionOrder() {}
 
-  /** Checks a history, except for its serializable reads and its reads at old revisions. */
+  /** Checks a history, ignoring serializable reads and reads at past revisions. */
   public static void check(List<Operation> history, Report report) {
     List<Operation> answered =
         history.stream()

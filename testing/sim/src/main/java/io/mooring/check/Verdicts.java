@@ -12,8 +12,8 @@ public final class Verdicts {
    *
    * @param history the operations of all clients
    * @param log the complete committed log
-   * @param watchers the tapes of watchers that received all events up to the log's end
-   * @param leases the leases that clients granted and let expire
+   * @param watchers the histories of watchers that received all events up to the end of the log
+   * @param leases the leases that clients granted and allowed to expire
    */
   public static Report judge(
       List<Operation> history, CommittedLog log, List<WatchTape> watchers, List<LeaseTape> leases) {

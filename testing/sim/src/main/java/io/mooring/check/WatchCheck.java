@@ -4,18 +4,19 @@ import io.mooring.check.WatchTape.Response;
 import java.util.List;
 
 /**
- * Checks a watcher's events against the committed log. The events must be in order, unique and
- * complete, one response must hold all events of a revision, and progress notifications must be
- * true. A stream that resumes at the last revision + 1 counts as a part of the stream before it.
+ * Checks a watcher's events against the committed log. The events must be ordered, unique and
+ * complete, all events of a revision must arrive in one response, and progress notifications must
+ * be accurate. A stream that resumes at the last revision + 1 counts as a continuation of the
+ * previous stream.
  */
 public final class WatchCheck {
 
   private WatchCheck() {}
 
   /**
-   * Checks a tape.
+   * Checks one watcher's history.
    *
-   * @param through revision up to which the watcher must have received all events
+   * @param through the revision up to which the watcher must have received all events
    */
   public static void check(WatchTape tape, CommittedLog log, long through, Report report) {
     List<Change> expected =

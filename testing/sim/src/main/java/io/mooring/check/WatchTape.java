@@ -3,20 +3,20 @@ package io.mooring.check;
 import java.util.List;
 
 /**
- * The responses that one watcher received, across all streams on which it resumed.
+ * The responses that one watcher received, across all of its resumed streams.
  *
- * @param name the name of the watcher in reports
- * @param prefix the prefix of the watched keys
+ * @param name the watcher's name in reports
+ * @param prefix the watched prefix
  * @param startRevision the first revision that the watcher requested
- * @param responses the responses in the order of their arrival
+ * @param responses the responses in arrival order
  */
 public record WatchTape(String name, String prefix, long startRevision, List<Response> responses) {
 
   /**
-   * One response with its changes. A response without changes is a progress notification.
+   * A watch response. One without changes is a progress notification.
    *
-   * @param seenNs the time of its arrival, on the clock of the operations
-   * @param headerRevision the revision of the store when it sent the response
+   * @param seenNs the arrival time, on the same clock as the operations
+   * @param headerRevision the store's revision when it sent the response
    * @param changes the changes in order
    */
   public record Response(long seenNs, long headerRevision, List<Change> changes) {}

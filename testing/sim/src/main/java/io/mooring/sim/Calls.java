@@ -17,7 +17,7 @@ import io.mooring.check.Operation.Mode;
 import io.mooring.check.Version;
 import java.util.List;
 
-/** Creates the requests for operations on registers and lists, and reads their answers. */
+/** Builds the requests for operations on registers and lists, and decodes their responses. */
 public final class Calls {
 
   private Calls() {}
@@ -25,7 +25,7 @@ public final class Calls {
   /**
    * Creates a read of one register.
    *
-   * @param revision the revision to read at, or 0 for the newest
+   * @param revision the revision to read at, or 0 for the current revision
    */
   public static RangeRequest get(String register, Mode mode, long revision) {
     return RangeRequest.newBuilder()
@@ -58,7 +58,7 @@ public final class Calls {
     return DeleteRangeRequest.newBuilder().setKey(bytes(register)).setPrevKv(true).build();
   }
 
-  /** Creates the same delete as one of a range, which holds no other register. */
+  /** Like {@link #delete}, but as a range delete whose range contains no other register. */
   public static DeleteRangeRequest deleteAsRange(String register) {
     return delete(register).toBuilder().setRangeEnd(KeySpace.endOf(register)).build();
   }
@@ -81,8 +81,8 @@ public final class Calls {
   }
 
   /**
-   * Appends an element to a list and writes its twin key in the same transaction. With {@code
-   * read}, the transaction also returns the resulting list.
+   * Creates a transaction that appends an element to a list and writes the list's twin key. If
+   * {@code read} is true, it also returns the resulting list.
    */
   public static TxnRequest append(String list, String twin, String value, boolean read) {
     TxnRequest.Builder txn =

@@ -5,14 +5,13 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * The keys that the clients of the workload use. When a list is full, its next generation replaces
- * it.
+ * The keys that the workload's clients use. When a list is full, its next generation replaces it.
  *
  * <pre>
  *   r/2            a register
  *   l/1/7          generation 7 of list 1
  *   l/1/7/c3-91    an element of that list; its value is the last part of the key, c3-91
- *   t/1            written in the same transaction as each element of list 1
+ *   t/1            list 1's twin key, written in the same transaction as each of its elements
  * </pre>
  */
 public final class KeySpace {
@@ -20,7 +19,7 @@ public final class KeySpace {
   private static final int REGISTERS = 5;
   private static final int LISTS = 3;
 
-  /** The limit keeps lists short, because each read of a list returns all its elements. */
+  /** Keeps lists short, because every read of a list returns all of its elements. */
   private static final int LIST_LIMIT = 40;
 
   private final AtomicIntegerArray appended = new AtomicIntegerArray(LISTS);
@@ -51,10 +50,7 @@ public final class KeySpace {
     return ByteString.copyFromUtf8(text);
   }
 
-  /**
-   * Returns the end of the range of all keys with a prefix. For the empty prefix, this is the end
-   * of all keys.
-   */
+  /** Returns the range end for a prefix. The empty prefix covers all keys. */
   public static ByteString endOf(String prefix) {
     if (prefix.isEmpty()) {
       return ByteString.copyFrom(new byte[1]);

@@ -1,6 +1,7 @@
 /**
- * What the clients of simulations and of tests with real clusters have in common. {@code
- * sim.cluster} builds whole simulated clusters.
+ * The workload's keys and requests, shared by the simulator's clients and by tests against real
+ * clusters. Start with {@link io.mooring.sim.KeySpace}. The simulator itself is in {@code
+ * sim.cluster}.
  *
  * <p>Internal: not a supported API.
  */

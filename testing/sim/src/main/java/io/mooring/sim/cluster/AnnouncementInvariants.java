@@ -13,7 +13,7 @@ import java.util.TreeMap;
 
 /**
  * Checks each condition of R34: when a leader may announce an index, and when a follower may be the
- * first to commit an entry. {@link RaftInvariants} passes on its observations.
+ * first to commit an entry. {@link RaftInvariants} forwards its observations to this class.
  */
 final class AnnouncementInvariants {
 
@@ -32,7 +32,10 @@ final class AnnouncementInvariants {
     /** The highest announced index that has reached each member. */
     final Map<Long, Long> received = new HashMap<>();
 
-    /** Members that don't accept announcements, and whether the leader has read that yet. */
+    /**
+     * The members that don't accept announcements, each mapped to whether the leader has processed
+     * that message yet.
+     */
     final Map<Long, Boolean> declined = new TreeMap<>();
   }
 
@@ -116,11 +119,12 @@ final class AnnouncementInvariants {
     if (accepts) {
       declined.remove(message.from());
     } else if (declined.putIfAbsent(message.from(), false) == null) {
-      leader.raftLoop.execute(() -> declined.replace(message.from(), true)); // after the inbox
+      leader.raftLoop.execute(
+          () -> declined.replace(message.from(), true)); // runs after the inbox is drained
     }
   }
 
-  /** Checks a follower that has committed an index before any other member. */
+  /** Checks a follower that has committed an index before any other member has. */
   void commitsFirst(Incarnation follower, RaftStatus status) {
     follower.world.count("commit by a follower");
     long index = status.commitIndex();
@@ -134,7 +138,10 @@ final class AnnouncementInvariants {
                 .formatted(follower.member, index, status.term(), follower.log.last()));
   }
 
-  /** Whether a disk matches the log of a term's leader up to an index, by log matching (R5). */
+  /**
+   * Whether a member's disk matches the log of the leader of {@code term} up to {@code index}.
+   * Relies on log matching (R5).
+   */
   private static boolean isDurable(Incarnation life, long index, long term) {
     EntryId last = life.log.last();
     return last.term() == term && last.index() >= index;

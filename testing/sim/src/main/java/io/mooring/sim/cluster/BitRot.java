@@ -20,32 +20,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Damages logs and entries. Checks that a flipped bit in a log never loses synced data silently
- * (S5). The log must refuse to open, unless the bit meant nothing.
+ * Corrupts Raft logs and entries, and checks that a bit flip in a log never silently loses synced
+ * data (S5). Opening the log must fail unless the flipped bit was irrelevant.
  */
 final class BitRot {
 
   private BitRot() {}
 
-  /** Flips a bit in a copy of the newest segment of a member that has stopped. */
+  /** Flips a bit in a copy of a stopped member's newest segment. */
   static void check(Member member) {
     flip(member, member.disk.crash());
   }
 
-  /** Flips a bit in that segment itself. */
+  /** Flips a bit in the member's actual newest segment. */
   static void damage(Member member) {
     member.logDamaged = flip(member, member.disk);
   }
 
-  /** Returns whether the log refuses to open afterwards. */
+  /** Flips a bit, and returns whether the log then fails to open. */
   private static boolean flip(Member member, SimFileStore disk) {
     SimLoop idle = member.world.scheduler.loop("bit rot");
-    idle.kill(); // this log needs no further segments
+    idle.kill(); // this log needs no additional segments
     SegmentLog log = SegmentLog.open(disk, member.logConfig(), idle, 0);
     String name = newestSegment(disk);
     int at = member.random.nextInt(endOfData(disk.bytes(name)));
 
-    // Damage in the last group looks like a write that a crash has torn, so another one follows.
+    // Corruption in the last group looks like a torn write, so append another group after it.
     Persisted synced = new Persisted(log.hardState(), log.last());
     log.append(new Append(null, List.of(), log.commitIndex(), synced));
     log.close(false);
@@ -66,7 +66,7 @@ final class BitRot {
     return false;
   }
 
-  /** Returns a put with another value, or null if the entry is no put. */
+  /** Returns a copy of a put entry with a different value, or null if the entry is not a put. */
   static @Nullable Entry withOtherValue(Entry entry) {
     if (entry.kind() != Entry.Kind.COMMAND) {
       return null;
@@ -84,7 +84,7 @@ final class BitRot {
         header.concat(command.build().toByteString()).toByteArray());
   }
 
-  /** The name of a segment begins with its first index. */
+  /** Relies on each segment's name starting with its first index. */
   private static String newestSegment(SimFileStore disk) {
     try {
       return disk.list().stream()

@@ -31,9 +31,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that makes one call at a time, never repeats a call, and records all of them. After a
- * call without an answer the client continues with another member, and the outcome of the call
- * stays unknown.
+ * A client that sends one request at a time, never retries, and records every request. If a request
+ * gets no response, its outcome stays unknown and the client switches to another member.
  */
 final class Client {
 
@@ -58,8 +57,8 @@ final class Client {
   /**
    * Creates a client.
    *
-   * @param reader whether the client only reads, from a random member each time, which finds
-   *     members that are out of date
+   * @param reader whether the client only reads, each time from a random member, which exposes
+   *     stale members
    */
   Client(World world, int id, KeySpace keys, boolean reader) {
     this.reader = reader;
@@ -75,7 +74,7 @@ final class Client {
     return history;
   }
 
-  /** Starts the client, which then makes its calls by itself. */
+  /** Starts the client, which then sends requests until it is stopped. */
   void start() {
     world.transport.loop.timer(random.nextInt(1_000_000), this::next);
   }
@@ -240,7 +239,7 @@ final class Client {
     return "c" + id + "-" + written++;
   }
 
-  /** A call that waits for its answer. */
+  /** A request that is waiting for its response. */
   private final class Call<R extends MessageLite> {
     private final String object;
     private final Kind kind;

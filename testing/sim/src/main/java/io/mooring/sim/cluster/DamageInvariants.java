@@ -7,7 +7,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Checks each mark and the alarm CORRUPT against what the simulator has really damaged. */
+/**
+ * Checks every corruption marker and CORRUPT alarm against what the simulator actually corrupted.
+ */
 final class DamageInvariants {
 
   private final World world;
@@ -19,7 +21,8 @@ final class DamageInvariants {
   }
 
   /**
-   * Whether a member has the damage that it has concluded. No run contradicts a committed entry.
+   * Whether a member really has the corruption that it diagnosed. No run ever contradicts a
+   * committed entry.
    */
   static boolean has(Member member, Damage damage) {
     Incarnation life = member.life();
@@ -32,20 +35,23 @@ final class DamageInvariants {
     };
   }
 
-  /** Notes a member that can no longer compute its own state, and that gets no other for now. */
+  /**
+   * Records that a member can no longer compute its own state, and is being denied a Raft snapshot
+   * for now.
+   */
   void needsSnapshot(long memberId) {
     refusedSnapshots.add(memberId);
   }
 
-  /** Notes a member that has caught up, and that a majority has confirmed. */
+  /** Records that a member has caught up and that a majority has confirmed its state. */
   void confirmed(long memberId) {
     refusedSnapshots.remove(memberId);
   }
 
   /**
-   * Checks after each new entry that CORRUPT has a cause: beside a flawed store, the sound voters
-   * that have computed their own state and need no other, running or not, were no majority at some
-   * time.
+   * Checks after each new entry that a CORRUPT alarm has a cause: at some point while a store was
+   * flawed, the healthy voters were not a majority. A voter counts as healthy, whether or not it is
+   * running, if it is intact, computed its own state and needs no replacement store.
    */
   void committed() {
     if (world.members().stream().anyMatch(Member::hasFlaw)) {

@@ -1,49 +1,51 @@
 /**
- * Simulates a whole cluster on one thread. The members run the real code: consensus and its driver,
- * the log, the state machine, the storage engine, snapshots, watches, leases and the key-value
- * service. The event loops, clocks, disks, network and clients are simulated. Every random choice
- * follows from one seed, so a seed repeats its run exactly.
+ * Simulates a whole cluster on one thread. The members run production code: Raft and its driver,
+ * the Raft log, the state machine, the storage engine, Raft snapshots, watches, leases and the
+ * key-value service. The event loops, clocks, disks, network and clients are simulated. Every
+ * random choice derives from one seed, so a seed reproduces its run exactly. Start with {@code
+ * Run}.
  *
  * <pre>
- *   Simulation       runs one seed after the other, for users
- *   Run              runs one seed: first with faults, then without, then the final checks
- *   DamageRun        a run in which members are also damaged, and must repair themselves
- *   World            the members, network, clients and faults of a run; advances the time
- *   Settings         the limits of a run and the kinds of faults that occur
- *   Switches         the protections and operations that only some runs have
+ *   Simulation              the command-line entry point, which runs seeds in sequence
+ *   Run                     runs one seed: with faults, then without, then the final checks
+ *   DamageRun               a run in which members are also corrupted and must repair themselves
+ *   World                   a run's members, network, clients and faults; advances time
+ *   Settings                a run's limits and the kinds of faults that it injects
+ *   Switches                the safeguards and operations that only some runs enable
  *
- *   Member           the part of a member that survives a crash: disk, engine directories, votes
- *   Incarnation      one process of a member, from the key-value service down to its files
- *   SimulatedStorage, SimulatedPeers, SimulatedCapacity   what its replica runs on
- *   RepairProcess    the process of a member that is marked as damaged
- *   EngineStorage    the engine directories of a member
- *   EngineKind       the storage engines, those on disk over a simulated store
+ *   Member                  the state that survives a crash: disk, engine directories, votes
+ *   Incarnation             one process of a member, from the key-value service down to its files
+ *   SimulatedStorage, SimulatedPeers, SimulatedCapacity
+ *                           the environment of that process's replica
+ *   RepairProcess           the process of a member that is marked as corrupt
+ *   EngineStorage           a member's engine directories
+ *   EngineKind              the storage engines; the disk-based ones run on a simulated store
  *
- *   Network          carries messages between members; loses, duplicates and delays them
- *   Transmission     sends one snapshot from member to member
- *   PreviousRelease  removes the message fields that the previous release doesn't know
- *   Transport        carries requests from clients to members, and the replies back
- *   FaultInjector    causes crashes, power failures, partitions, pauses and disk faults
- *   IdleScenarios    scripted faults around announcements and expiries, after the workload
- *   Trace            the events of a run, which a failure prints
+ *   Network                 delivers peer messages, and drops, duplicates and delays them
+ *   Transmission            sends one Raft snapshot between members
+ *   PreviousRelease         clears the message fields that the previous release doesn't know
+ *   Transport               delivers client requests to members, and their responses
+ *   FaultInjector           injects crashes, power failures, partitions, pauses and disk faults
+ *   IdleScenarios           scripted faults around announcements and expiries, after the workload
+ *   Trace                   a run's events, which are printed on failure
  *
- *   Client           reads and writes keys and records each call
- *   WatchingClient   watches a prefix and records the events
- *   LeaseHolder      grants, renews and revokes short leases
- *   LongLeaseHolder  renews long leases while leadership is transferred
- *   SteadyLeaseHolder   renews one lease, which only a fault may end
- *   Registry         registers instances that lose their network together, for the expiry guard
- *   LaggingDelete    sends a lagging member a delete that exceeds its heap
- *   Operator         compacts, transfers leadership, and changes the membership
+ *   Client                  reads and writes keys, and records every request
+ *   WatchingClient          watches a prefix and records the events
+ *   LeaseHolder             grants, renews and revokes short leases
+ *   LongLeaseHolder         renews long leases during leadership transfers
+ *   SteadyLeaseHolder       renews one lease, which may expire only because of a fault
+ *   Registry                registers instances and partitions them together, for the expiry guard
+ *   LaggingDelete           sends a lagging member a delete that exceeds its heap
+ *   Operator                compacts, transfers leadership and changes the membership
  *
- *   ReferenceStore   applies each committed entry and compares all members with the result
- *   LeaseHistory     records the lease calls, and checks that no lease ends early
- *   OutageCheck      checks that no lease ends late, and the limits of the expiry guard
- *   RaftInvariants   checks the rules of Raft on each message, step and restart
- *   AnnouncementInvariants   checks when leaders announce an index and followers commit it
- *   ReadProbe        checks that a leader's reads include what it has announced
- *   RenewalInvariants   checks the proof of leadership behind forwarded renewals and expiries
- *   DamageInvariants checks that each mark, and the alarm CORRUPT, has a cause
+ *   ReferenceStore          applies each committed entry and compares all members with the result
+ *   LeaseHistory            records lease requests and checks that no lease expires early
+ *   OutageCheck             checks that no lease expires late, and the expiry guard's limits
+ *   RaftInvariants          checks Raft's invariants on every message, step and restart
+ *   AnnouncementInvariants  checks when leaders announce an index and followers commit it
+ *   ReadProbe               checks that a leader's reads cover what it has announced
+ *   RenewalInvariants       checks the leadership confirmation for forwarded renewals and expiries
+ *   DamageInvariants        checks that every corruption marker and CORRUPT alarm has a cause
  * </pre>
  *
  * <p>Internal: not a supported API.
