@@ -31,12 +31,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends lines to the audit log, on a thread of its own. Any thread may add a line, and never
- * waits: a line that does not fit the queue, or cannot be written, is dropped and counted. As soon
- * as the file takes lines again, it gets one that says how many are missing.
+ * Appends lines to the audit log on a dedicated thread. Any thread may add a line, and never
+ * blocks: a line that does not fit in the queue, or cannot be written, is dropped and counted. The
+ * next successful write includes a line that reports how many were dropped.
  *
- * <p>The file is opened for each batch of lines. So logrotate may rename, delete or truncate it at
- * any time, and needs to send no signal.
+ * <p>The file is reopened for each batch, so logrotate may rename, delete or truncate it at any
+ * time without sending a signal.
  */
 public final class AuditFile implements AutoCloseable {
 
@@ -48,13 +48,16 @@ public final class AuditFile implements AutoCloseable {
 
   private static final int BATCH_BYTES = 256 << 10;
 
-  /** Lines gather for this time, so that a busy member does not open the file for each one. */
+  /**
+   * How long lines accumulate before a write, so that a busy member does not open the file for each
+   * one.
+   */
   private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** How often the thread tries to report dropped lines while no new line arrives. */
+  /** Interval between attempts to report dropped lines while no new lines arrive. */
   private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A disk that hangs must not keep the member from stopping. */
+  /** Bounds {@link #close}, so that a hung disk cannot block shutdown. */
   private static final long CLOSE_TIMEOUT_MS = 5000;
 
   private final Path path;
@@ -66,14 +69,14 @@ public final class AuditFile implements AutoCloseable {
   private final AtomicLong dropped = new AtomicLong();
   private volatile boolean closing;
 
-  // Confined to the writer.
+  // Confined to the writer thread.
   private long droppedAndReported;
   private boolean failing;
 
-  /** Whether the file may end in a part of a line, as after a crash. */
+  /** Whether the file may end with a partial line, for example after a crash. */
   private boolean mayBeTorn = true;
 
-  /** Prepares a file, whose lines wait in the queue until {@link #start}. */
+  /** Does not start the writer thread. Lines stay in the queue until {@link #start}. */
   AuditFile(Path path, MemoryAccount memory, LongSupplier unixMillis, String threadName) {
     this.path = path;
     this.memory = memory;
@@ -83,7 +86,7 @@ public final class AuditFile implements AutoCloseable {
   }
 
   /**
-   * Creates the file unless it exists, and starts its thread.
+   * Creates the file if it is missing, and starts the writer thread.
    *
    * @throws StartException if the file cannot be opened
    */
@@ -99,7 +102,7 @@ public final class AuditFile implements AutoCloseable {
     return file;
   }
 
-  /** Returns the message of a start that cannot open the file. */
+  /** Returns the startup error message for an audit log that cannot be opened. */
   public static String refusal(Path path, String reason) {
     return "audit-log: cannot append to %s (%s); its directory must exist and be writable"
         .formatted(path, reason);
@@ -109,7 +112,7 @@ public final class AuditFile implements AutoCloseable {
     writer.start();
   }
 
-  /** Returns a line that has only the current time so far. */
+  /** Returns a new line that contains only the current time. */
   JsonObject newLine() {
     return new JsonObject().put("time", TIME.format(Instant.ofEpochMilli(unixMillis.getAsLong())));
   }
@@ -117,7 +120,7 @@ public final class AuditFile implements AutoCloseable {
   /** Queues a line, or drops it if the queue is full. */
   void add(JsonObject line) {
     byte[] bytes = encode(line);
-    if (!memory.requestCapacity(1)) { // so the last line that fits may be of any length
+    if (!memory.requestCapacity(1)) { // The last line accepted may be of any length.
       dropped.incrementAndGet();
       return;
     }
@@ -128,17 +131,17 @@ public final class AuditFile implements AutoCloseable {
     }
   }
 
-  /** Returns the number of changes that have been written. */
+  /** Returns the number of audit entries written. */
   public long writtenLines() {
     return written.get();
   }
 
-  /** Returns the number of changes that are missing in the file. */
+  /** Returns the number of audit entries dropped. */
   public long droppedLines() {
     return dropped.get();
   }
 
-  /** Writes the lines that are queued, and ends the thread. */
+  /** Flushes the queued lines and stops the writer thread. */
   @Override
   public void close() {
     closing = true;
@@ -208,7 +211,9 @@ public final class AuditFile implements AutoCloseable {
     failing = false;
   }
 
-  /** Appends all lines or none: a full disk takes a part, which no reader of JSON would accept. */
+  /**
+   * Appends all of the lines or none. A partial write, as on a full disk, would leave invalid JSON.
+   */
   private void append(byte[] lines) throws IOException {
     try (FileChannel file = openChannel()) {
       long sizeBefore = file.size();
@@ -230,13 +235,13 @@ public final class AuditFile implements AutoCloseable {
 
   private FileChannel openChannel() throws IOException {
 
-    // The names of keys and users are not for every user of the machine.
+    // Key and user names must not be world-readable.
     return FileChannel.open(path, Set.of(CREATE, WRITE, APPEND), FileModes.groupReadableFile());
   }
 
   private byte lastByte(long size) throws IOException {
     if (!Files.isReadable(path)) {
-      return '\n'; // the member may only append
+      return '\n'; // The file is write-only for this member.
     }
     try (FileChannel file = FileChannel.open(path)) {
       ByteBuffer last = ByteBuffer.allocate(1);

@@ -26,19 +26,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records who has changed what. Every API makes its changes through the proposer, which reports
- * each to {@link #proposed}. One for each loop that proposes, and confined to it.
+ * Records who changed what. Every API makes its changes through the proposer, which reports each
+ * one to {@link #proposed}. Each event loop that proposes has its own instance, confined to that
+ * loop.
  *
- * <p>While users are on, a call without a valid login leaves no line. It changes nothing, and
- * strangers could otherwise fill the queue to hide a change. Only wrong passwords are recorded, at
- * the rate of {@link FailedLogins}.
+ * <p>With authentication enabled, calls without valid credentials are not recorded. They change
+ * nothing, and unauthenticated clients could otherwise flood the queue to hide a change. Only wrong
+ * passwords are recorded, rate-limited by {@link FailedLogins}.
  */
 public final class Auditor {
 
   /**
-   * What all loops share.
+   * The state shared by the auditors of all event loops.
    *
-   * @param leasedKeys whether leases, and all puts with a lease, are recorded
+   * @param leasedKeys whether to record lease grants and revocations, and every put with a lease
    */
   public record Log(AuditFile file, boolean leasedKeys, FailedLogins failedLogins) {
     public Log(AuditFile file, boolean leasedKeys) {
@@ -46,7 +47,7 @@ public final class Auditor {
     }
   }
 
-  /** After these errors a command may have been applied, or may still be. */
+  /** Errors after which the command may have been applied, or may still be applied. */
   private static final Set<EtcdError> OUTCOME_UNKNOWN =
       EnumSet.of(
           EtcdError.TIMEOUT,
@@ -65,9 +66,9 @@ public final class Auditor {
   private final Supplier<View> view;
 
   /**
-   * Creates the auditor of a loop.
+   * Creates the auditor for one event loop.
    *
-   * @param view the member's newest, for the names of members and users
+   * @param view supplies the member's latest view, for looking up member and user names
    */
   public Auditor(Log log, AccessControl access, Supplier<View> view) {
     this.failedLogins = log.failedLogins();
@@ -77,8 +78,8 @@ public final class Auditor {
     this.access = access;
   }
 
-  /** Records a command when its outcome is known, or the wait for that has ended. */
-  @SuppressWarnings("ReferenceEquality") // the constant is a marker
+  /** Records a command once its outcome is known or the wait for it has failed. */
+  @SuppressWarnings("ReferenceEquality") // Origin.FORWARDED is a sentinel.
   public void proposed(CallContext context, Command command, Future<Outcome> outcome) {
     Origin origin = context.origin();
     if (origin == Origin.FORWARDED) {
@@ -90,7 +91,10 @@ public final class Auditor {
     record(new Author(origin, userOf(context, command)), command, outcome);
   }
 
-  /** Records a command that the member proposes without a call, such as for a newcomer. */
+  /**
+   * Records a command that the member proposes without a client call, such as adding a joining
+   * member.
+   */
   public void proposedByMember(Command command, Future<Outcome> outcome) {
     record(
         new Author(null, Future.succeededFuture("")),
@@ -116,11 +120,11 @@ public final class Auditor {
   }
 
   /**
-   * Runs and records an administrator's call that may end without a proposal by this member: it is
-   * refused before, is carried out by the leader, or needs no command. It leaves one line in each
-   * case.
+   * Runs and records an administrative call that may complete without this member proposing
+   * anything, because it is rejected first, is executed by the leader, or needs no command. The
+   * call produces one line either way.
    *
-   * @param change one of {@link Changes}, for the case without a proposal
+   * @param change the description from {@link Changes} to record if there is no proposal
    */
   public <T> Future<T> administer(
       CallContext context, JsonObject change, Supplier<Future<T>> call) {
@@ -147,9 +151,9 @@ public final class Auditor {
   }
 
   /**
-   * Records a login if its password was wrong, on the loop of the call.
+   * Records a failed login if the password was wrong. Runs on the call's event loop.
    *
-   * @param failure why the login has failed; an overload or a timeout leaves no line
+   * @param failure why the login failed; overload and timeouts are not recorded
    */
   public void loginFailed(Loop loop, Origin origin, String name, Throwable failure) {
     boolean wrong =
@@ -164,7 +168,10 @@ public final class Auditor {
     }
   }
 
-  /** Returns the user who has caused a command; fails if that is a stranger. */
+  /**
+   * Returns the user responsible for a command, or a failed future if the client is
+   * unauthenticated.
+   */
   private Future<String> userOf(CallContext context, Command command) {
     Origin origin = context.origin();
     if (origin == null) {
@@ -177,8 +184,8 @@ public final class Auditor {
     if (!proposer.equals(AuthTable.ROOT) || origin.credentials().equals(context.credentials())) {
       return Future.succeededFuture(proposer);
     }
-    // The member acts as root for a client. The change is recorded even if the client's token has
-    // expired, or its password changed, since its permission was checked.
+    // The member is acting as root on behalf of a client. Record the change even if the client's
+    // token has expired or its password has changed since the permission check.
     PasswordLogins.Password password = origin.credentials().password();
     if (password != null) {
       return Future.succeededFuture(password.user());
@@ -194,7 +201,7 @@ public final class Auditor {
     if (result.failed()) {
       Changes.omitUnknownUser(change, author.users);
     }
-    // A stranger's write can succeed if users are turned off at that moment.
+    // An unauthenticated write can succeed if authentication is disabled concurrently.
     Future<String> known = result.succeeded() ? author.user.otherwise("") : author.user;
     known.onSuccess(
         user -> {
@@ -228,17 +235,20 @@ public final class Auditor {
     if (error instanceof EtcdError etcd) {
       return OUTCOME_UNKNOWN.contains(etcd);
     }
-    // The connection to the leader can fail after that has got a forwarded call.
+    // The connection to the leader can fail after the leader has received a forwarded call.
     return error.code() == Code.UNAVAILABLE || error.code() == Code.DEADLINE_EXCEEDED;
   }
 
-  /** Who has caused a change. Read when it begins, since the client may leave before it ends. */
+  /**
+   * Who made a change. Captured when the change begins, because the client may disconnect before it
+   * completes.
+   */
   private final class Author {
     final Future<String> user;
     final String address;
     final String call;
 
-    /** With the name of a member that the change removes. */
+    /** The members before the change, so that a removed member's name is still available. */
     final MemberTable members = view.get().members();
 
     final AuthTable users = view.get().auth();
@@ -250,7 +260,10 @@ public final class Auditor {
     }
   }
 
-  /** The origin of a call of {@link #administer}, which remembers whether it has its line. */
+  /**
+   * The origin of a call run by {@link #administer}. Tracks whether a proposal has already recorded
+   * the call.
+   */
   private static final class Administration implements Origin {
     private final Origin call;
     boolean proposed;

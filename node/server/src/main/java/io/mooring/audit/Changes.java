@@ -27,28 +27,29 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes what a command changes, as the fields of a line: its {@code action}, and its {@code
- * keys} or its {@code target}. Each field is named here, so no value or password can slip in.
+ * Describes what a command changes as the fields of an audit line: {@code action}, and either
+ * {@code keys} or {@code target}. Every field is listed explicitly, so no value or password can
+ * leak into the log.
  */
 public final class Changes {
 
   private final boolean leasedKeys;
 
   /**
-   * Creates the describer.
+   * Creates an instance.
    *
-   * @param leasedKeys whether leases, and all puts with a lease, count as changes
+   * @param leasedKeys whether to record lease grants and revocations, and every put with a lease
    */
   Changes(boolean leasedKeys) {
     this.leasedKeys = leasedKeys;
   }
 
-  /** Describes a change of the member with an id. */
+  /** Describes a change to the member with the given ID. */
   public static JsonObject ofMember(String action, long id) {
     return of(action, member(id));
   }
 
-  /** Describes the request to add a member that has no id yet. */
+  /** Describes a request to add a member that has no ID yet. */
   public static JsonObject ofNewMember(List<String> peerUrls, boolean learner) {
     return of(
         "member-add",
@@ -57,19 +58,19 @@ public final class Changes {
             .put("learner", learner));
   }
 
-  /** Describes a change of a user. */
+  /** Describes a change to a user. */
   public static JsonObject ofUser(String action, String name) {
     return of(action, user(name));
   }
 
-  /** Describes the download of a backup. */
+  /** Describes a backup download. */
   public static JsonObject ofBackup() {
     return new JsonObject().put("action", "snapshot-save");
   }
 
   /**
-   * Removes the name of a user who does not exist from a change that did not succeed. It may be a
-   * password or a token in the wrong place, as in {@code user passwd ann:PASSWORD}.
+   * Removes the name of a nonexistent user from a failed change. The name may be a misplaced
+   * password or token, as in {@code user passwd ann:PASSWORD}.
    */
   static void omitUnknownUser(JsonObject change, AuthTable users) {
     JsonObject target = change.getJsonObject("target");
@@ -81,7 +82,7 @@ public final class Changes {
     }
   }
 
-  /** The name is in the escaped form of {@link KeyText}. */
+  /** Expects {@code name} as escaped by {@link KeyText}. */
   private static boolean exists(String name, AuthTable users) {
     return name.contains("%")
         ? users.userNames().stream().map(KeyText::of).anyMatch(name::equals)
@@ -89,9 +90,9 @@ public final class Changes {
   }
 
   /**
-   * Adds the name of the member that a change is about, if there is one, or else its peer URLs.
+   * If the change targets a member, adds that member's name, or its peer URLs if it has no name.
    *
-   * @param members as they were before the change
+   * @param members the members before the change
    */
   static void nameMember(JsonObject change, MemberTable members) {
     JsonObject target = change.getJsonObject("target");
@@ -110,10 +111,10 @@ public final class Changes {
   /**
    * Describes a command.
    *
-   * @param applied null if the command was refused or its outcome is unknown; then all that it
-   *     could have changed is described
-   * @param refused whether it is known to have changed nothing
-   * @return null if the command changes nothing that is recorded
+   * @param applied null if the command was rejected or its outcome is unknown, in which case
+   *     everything it could have changed is described
+   * @param refused whether the command is known to have changed nothing
+   * @return null if the command changes nothing that is audited
    */
   @Nullable JsonObject describe(Command command, @Nullable Outcome applied, boolean refused) {
     return switch (command.getBodyCase()) {
@@ -143,13 +144,14 @@ public final class Changes {
           FOUND_CLUSTER,
           CHECK_STATE,
           BODY_NOT_SET ->
-          null; // no call causes these
+          null; // No client call causes these.
     };
   }
 
   /**
-   * Returns the keys whose put is recorded although it has a lease: those that had none, as far as
-   * that is known. Such a put replaces a setting, and the end of the lease then deletes it.
+   * Selects the keys for which a put with a lease is recorded: those that previously had no lease,
+   * as far as is known. Such a put overwrites a permanent key, which is then deleted with the
+   * lease.
    */
   private Predicate<ByteString> recordedLeasedPuts(@Nullable Outcome applied, boolean refused) {
     if (leasedKeys) {
@@ -194,7 +196,7 @@ public final class Changes {
       if (operation.hasRequestPut()) {
         addPut(keys, operation.getRequestPut(), leasedPuts);
       } else if (operation.hasRequestDeleteRange()) {
-        // A reply that is still to be read has no variant.
+        // The response has no variant set if it is deferred (see DeferredReads).
         DeleteRangeResponse deleted =
             result.hasResponseDeleteRange() ? result.getResponseDeleteRange() : null;
         addDelete(keys, operation.getRequestDeleteRange(), deleted);
@@ -230,7 +232,7 @@ public final class Changes {
     }
   }
 
-  /** The reply is null if the number of deleted keys is not known. */
+  /** Expects a null {@code reply} if the number of deleted keys is unknown. */
   private static void addDelete(
       JsonArray keys, DeleteRangeRequest delete, @Nullable DeleteRangeResponse reply) {
     if (reply != null && reply.getDeleted() == 0) {

@@ -6,9 +6,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bounds the lines for failed logins, with which a client without a password could otherwise fill
- * the queue or the disk to hide a change. The first failure opens a window of one minute, and a
- * line at its end says how many were left out. Any loop.
+ * Rate-limits audit lines for failed logins. Otherwise an unauthenticated client could fill the
+ * queue or the disk to hide a change. The first failure opens a one-minute window, at the end of
+ * which a line reports how many failures were omitted. May be called from any event loop.
  */
 public final class FailedLogins {
 
@@ -21,7 +21,7 @@ public final class FailedLogins {
     this.file = file;
   }
 
-  /** Counts a failure on the present loop, and returns whether it gets a line. */
+  /** Counts a failure and returns whether to record it. {@code loop} is the current event loop. */
   boolean admit(Loop loop) {
     long count = inWindow.incrementAndGet();
     if (count == 1) {

@@ -6,16 +6,16 @@ import com.google.protobuf.ByteString;
 import java.util.HexFormat;
 
 /**
- * Turns keys and names, which are arbitrary bytes, into text that is safe to print. Readable UTF-8
- * stays as it is. The percent sign, invisible characters, and the bytes beyond ASCII of a key that
- * is no UTF-8 become {@code %XX}, so any decoder of URLs restores the bytes.
+ * Escapes keys and names, which are arbitrary bytes, so that they are safe to print. Readable UTF-8
+ * is unchanged. Percent signs, invisible characters, and the non-ASCII bytes of a key that is not
+ * valid UTF-8 become {@code %XX}, so any URL decoder restores the original bytes.
  */
 final class KeyText {
 
-  /** Longer keys are cut, so that one request cannot fill the queue. */
+  /** Longer keys are truncated, so that one request cannot fill the queue. */
   static final int MAX_BYTES = 1024;
 
-  /** Follows a key that was cut. No key has this text, since its percent signs are encoded. */
+  /** Suffix of a truncated key. It is unambiguous because percent signs in keys are escaped. */
   private static final String CUT = "%...";
 
   private static final HexFormat PERCENT = HexFormat.of().withPrefix("%").withUpperCase();
@@ -53,7 +53,7 @@ final class KeyText {
     }
   }
 
-  /** Such characters could forge a line on a terminal, or reverse the direction of its text. */
+  /** Matches characters that could forge a line on a terminal or reverse the text direction. */
   private static boolean isInvisible(int character) {
     return switch (Character.getType(character)) {
       case Character.CONTROL,

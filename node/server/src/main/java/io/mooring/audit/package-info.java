@@ -1,10 +1,11 @@
 /**
- * The audit log: one line of JSON for each change that this member has proposed, and for each
- * download of a backup and failed login.
+ * The audit log: one JSON line for each change that this member proposes, each backup download and
+ * each failed login.
  *
- * <p>An {@link io.mooring.audit.Auditor} on each loop turns a command and its outcome into a line.
- * The {@link io.mooring.audit.AuditFile} queues the lines for its own thread, so no write ever
- * waits for it. A line never contains a value, a password or a token.
+ * <p>Start with {@link io.mooring.audit.Auditor}, which runs on each event loop and turns a command
+ * and its outcome into a line. {@link io.mooring.audit.AuditFile} queues the lines for a dedicated
+ * thread, so writes never wait for the audit log. A line never contains a value, a password or a
+ * token.
  *
  * <p>Internal: not a supported API.
  */

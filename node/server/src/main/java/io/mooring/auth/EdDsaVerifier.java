@@ -9,9 +9,9 @@ import org.bouncycastle.crypto.signers.Ed25519Signer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies tokens that are signed with EdDSA. When a member dies, the others verify the tokens of
- * all its clients while their leases run out. The JDK's Ed25519, to which vertx-auth-jwt is bound,
- * takes 2 to 6 ms of a processor for each, and Bouncy Castle's a sixth of that.
+ * Verifies EdDSA tokens with Bouncy Castle. When a member fails, the other members must verify the
+ * tokens of all its clients before their leases expire. The JDK's Ed25519, which vertx-auth-jwt
+ * always uses, takes 2 to 6 ms of CPU time per token; Bouncy Castle takes a sixth of that.
  */
 record EdDsaVerifier(Ed25519PublicKeyParameters key) implements JwtKeys.Verifier {
 

@@ -41,16 +41,18 @@ import org.bouncycastle.openssl.PEMParser;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys with which tokens are signed and checked, from the same files that etcd reads. Private
- * keys are PEM in the form of PKCS #8, PKCS #1 or SEC 1; public keys are PEM too, and may come in a
- * certificate. The key of an HMAC is the whole content of its file, as it is: it may be binary, and
- * all who check its tokens, etcd among them, must use the same bytes. Immutable.
+ * The keys that sign and verify tokens, read from the same files that etcd accepts. Private keys
+ * are PKCS #8, PKCS #1 or SEC 1 in PEM format. Public keys are also PEM, and may be given as a
+ * certificate. An HMAC key is the entire, unmodified content of its file: it may be binary, and
+ * every verifier, including etcd, must use the same bytes. Immutable.
  */
 public final class JwtKeys {
 
-  /** Checks tokens with one key and one algorithm. It ignores expiry. */
+  /** Verifies tokens with one key and one algorithm. Ignores expiry. */
   interface Verifier {
-    /** Returns null if the signature is wrong, and may throw for a malformed token. */
+    /**
+     * Returns the claims, or null if the signature is invalid. May throw if the token is malformed.
+     */
     @Nullable JsonObject claimsOf(String token);
   }
 
@@ -67,12 +69,15 @@ public final class JwtKeys {
     this.canSign = canSign;
   }
 
-  /** Returns a token. It needs a {@linkplain #canSign key that can sign}. */
+  /** Returns a signed token. Requires a {@linkplain #canSign signing key}. */
   String sign(JsonObject claims) {
     return provider.generateToken(claims);
   }
 
-  /** Returns the claims of a token, or null if its signature or form is wrong. Ignores expiry. */
+  /**
+   * Returns a token's claims, or null if it is malformed or its signature is invalid. Ignores
+   * expiry.
+   */
   @Nullable JsonObject verify(String token) {
     try {
       return verifier.claimsOf(token);
@@ -81,18 +86,19 @@ public final class JwtKeys {
     }
   }
 
-  /** Whether there is more than a public key. */
+  /** Returns whether a private key or HMAC secret is configured. */
   boolean canSign() {
     return canSign;
   }
 
   /**
-   * Reads the keys, and tries them. Blocks.
+   * Reads the keys and tests that they work. Blocks.
    *
-   * @param algorithm a name such as RS256, one of those that etcd knows
-   * @param publicKey not needed with a private key; ignored for HMAC
-   * @param privateKey without it, tokens are only checked
-   * @throws IllegalArgumentException names the file and the rule that it breaks
+   * @param algorithm one of the names that etcd supports, such as RS256
+   * @param publicKey optional if there is a private key; ignored for HMAC
+   * @param privateKey if null, tokens can be verified but not signed
+   * @throws IllegalArgumentException if a key is unusable; the message names the file and the
+   *     problem
    */
   public static JwtKeys read(
       String algorithm, @Nullable Path publicKey, @Nullable Path privateKey) {
@@ -153,13 +159,13 @@ public final class JwtKeys {
       }
       return Buffer.buffer(secret);
     } catch (IOException e) {
-      // What is no file may be the secret itself.
+      // Omit the path: if it is not a file, it may be the secret itself.
       throw new IllegalArgumentException(
           "cannot read the secret from the priv-key file: " + IoReason.withoutPath(e));
     }
   }
 
-  /** Returns the public key. */
+  /** Adds the configured keys to {@code options}, and returns the public key. */
   private static AsymmetricKeyParameter addPair(
       JWTAuthOptions options,
       String algorithm,
@@ -293,11 +299,11 @@ public final class JwtKeys {
     try {
       return SubjectPublicKeyInfoFactory.createSubjectPublicKeyInfo(publicKey).getEncoded();
     } catch (IOException e) {
-      throw new IllegalStateException(e); // it was decoded a moment ago
+      throw new IllegalStateException(e); // The key has just been decoded.
     }
   }
 
-  /** Encodes a key without the optional parts, which some versions of the JDK do not understand. */
+  /** Encodes a key without its optional fields, which some JDK versions cannot parse. */
   private static byte[] encode(PrivateKeyInfo key, Path file) {
     try {
       return new PrivateKeyInfo(key.getPrivateKeyAlgorithm(), key.parsePrivateKey()).getEncoded();

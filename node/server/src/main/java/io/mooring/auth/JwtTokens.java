@@ -16,30 +16,31 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * etcd's signed tokens (JSON Web Tokens). They contain the name of the user, the revision of the
- * auth tables, and the time at which they expire. Every member that has the key accepts them, also
- * after a restart, and so does a real etcd:
+ * etcd's signed tokens (JSON Web Tokens). A token contains the user name, the auth revision and the
+ * expiry time. Every member that has the key accepts it, even after a restart, and so does etcd
+ * itself:
  *
  * <pre>
  *   {"alg":"RS256","typ":"JWT"} . {"username":"alice","revision":7,"exp":1767225600} . signature
  * </pre>
  *
- * <p>{@link JwtKeys} signs and verifies them. This class adds what is etcd's: the claims, and when
- * a token is too old. It checks the times itself, since a cached token must expire, too, and by the
- * member's clock.
+ * <p>{@link JwtKeys} signs and verifies tokens. This class adds the etcd-specific parts: the
+ * claims, and the rule for when a token is outdated. It also checks the validity period itself,
+ * because cached tokens must expire too, and the member's clock must be used.
  *
- * <p>Clients send the same token with each request. Its signature is checked once, on a reader
- * thread, because that takes up to a few milliseconds. After that the token is found by its hash.
+ * <p>Clients send the same token with every request. Verifying a signature takes up to a few
+ * milliseconds, so it is done once, on a reader thread. Afterward the token is looked up by its
+ * hash.
  *
- * <p>A token is too old once its user has another password. Otherwise rights may have changed since
- * it was issued; {@code Authorizer} decides for which requests that matters.
+ * <p>A token is outdated once its user's password changes. Permissions may also have changed since
+ * the token was issued; {@code Authorizer} decides for which requests that matters.
  */
 public final class JwtTokens implements Tokens {
 
-  /** Longer texts are not even parsed. */
+  /** Longer tokens are rejected without parsing. */
   private static final int MAX_CHARS = 16_384;
 
-  /** The heap of a token's hash and content, without the name of its user. */
+  /** Heap size of a token's hash and content, excluding the user name. */
   private static final int SIGNED_BYTES = 128;
 
   private final JwtKeys keys;
@@ -48,23 +49,23 @@ public final class JwtTokens implements Tokens {
   private final ReaderPool checkers;
   private final LongSupplier epochMs;
 
-  /** The {@link Signed} content of tokens, by their hashes. */
+  /** Maps token hashes to their {@link Signed} content. */
   private final BoundedCache verified;
 
   /** The content of a token with a valid signature. */
   private record Signed(Caller caller, double notBeforeSeconds, double expirySeconds) {}
 
-  /** The content of a new token. Equal ones share a signature. */
+  /** The content of a new token. Pending requests with equal claims share one signature. */
   private record Claims(String user, long revision, long expirySeconds) {}
 
   /**
-   * Creates the tokens of a member.
+   * Creates a member's token provider.
    *
    * @param ttlNs how long a new token is valid
-   * @param signers sign new tokens
-   * @param checkers check the signatures of tokens that are seen for the first time
-   * @param epochMs the wall clock, since 1970; all members and clients share it
-   * @param memory counts the cache of verified tokens
+   * @param signers the pool that signs new tokens
+   * @param checkers the pool that verifies a token's signature on first use
+   * @param epochMs the wall clock in Unix time, which all members and clients share
+   * @param memory accounts for the cache of verified tokens
    */
   public JwtTokens(
       JwtKeys keys,
@@ -98,7 +99,7 @@ public final class JwtTokens implements Tokens {
               if (signed == null || !isInTime(signed)) {
                 return Future.succeededFuture(null);
               }
-              // Clients log in again and repeat the request, as for an invalid token.
+              // Clients reauthenticate and retry, as they do for an invalid token.
               return isOutdated(signed.caller, view)
                   ? Future.failedFuture(EtcdError.OLD_AUTH_REVISION.exception())
                   : Future.succeededFuture(signed.caller);
@@ -110,17 +111,17 @@ public final class JwtTokens implements Tokens {
     return signed.notBeforeSeconds <= now && now < signed.expirySeconds;
   }
 
-  /** Whether the user has got another password since. */
+  /** Returns whether the user's password has changed since the token was issued. */
   private static boolean isOutdated(Caller caller, View view) {
     AuthTable auth = view.auth();
     return auth.user(caller.user()) != null
         && caller.authRevision() < auth.credentialRevision(caller.user());
   }
 
-  /** Returns the content of a token, or null if its signature or form is wrong. */
+  /** Verifies and caches a token. Returns null if it is malformed or its signature is invalid. */
   private @Nullable Signed check(String token) {
     ByteString digest = SimpleTokens.digest(token);
-    Signed known = known(digest); // a client may have sent many requests at once
+    Signed known = known(digest); // A concurrent request may have verified it.
     if (known != null) {
       return known;
     }
@@ -132,7 +133,7 @@ public final class JwtTokens implements Tokens {
   }
 
   private @Nullable Signed decode(String token) {
-    // The parts of a token are written without padding.
+    // The parts of a JWT have no Base64 padding.
     if (token.length() > MAX_CHARS || token.endsWith(".") || token.indexOf('=') >= 0) {
       return null;
     }

@@ -25,31 +25,32 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs what is expensive about a login, such as the hash of a password (60 ms), on a few threads of
- * its own. After a restart or a change of leader, thousands of clients may log in at the same
- * moment, while others renew their leases and must not wait for that:
+ * Runs the expensive part of a login, such as hashing a password (60 ms), on a few dedicated
+ * threads. After a restart or a leader change, thousands of clients may log in at the same time,
+ * and lease renewals from other clients must not wait for them:
  *
  * <ul>
- *   <li>There are fewer threads than cores (one, if there is a single core), so event loops find a
- *       free core.
- *   <li>Equal tasks of one user that wait at the same time run once. 10,000 clients that share an
- *       account and its password cost one or two hashes.
- *   <li>Users take turns, and each has one task at a time. Many guesses at the password of one user
- *       therefore delay the others by a single hash.
+ *   <li>There are fewer threads than cores (one thread on a single core), which leaves a core free
+ *       for the event loops.
+ *   <li>Equal pending tasks for the same user run only once. 10,000 clients that share an account
+ *       and password cost one or two hashes.
+ *   <li>Users are served round-robin, one task per user at a time. Guessing one user's password
+ *       therefore delays other users by only a single hash.
  *   <li>Callers whose deadline has passed are dropped before their task runs.
- *   <li>Results reach an event loop in small groups, with time for other requests between them.
+ *   <li>Results are delivered to each event loop in small batches, so that other requests can run
+ *       in between.
  * </ul>
  *
- * Any thread.
+ * <p>Thread-safe.
  */
 public final class LoginPool implements AutoCloseable {
 
   private static final int MAX_THREADS = 8;
 
-  /** Heap that a waiting caller takes, including its gRPC call. */
+  /** Heap used by a waiting caller, including its gRPC call. */
   static final int CALLER_BYTES = 2048;
 
-  /** Callers that are answered on an event loop before it turns to other work. */
+  /** Number of callers to complete on an event loop before yielding to other work. */
   private static final int GROUP = 32;
 
   private static final long PAUSE_NS = 1_000_000;
@@ -59,17 +60,17 @@ public final class LoginPool implements AutoCloseable {
 
   private final ExecutorService threads;
 
-  /** Owns all fields below. */
+  /** All fields below are confined to this loop. */
   private final ThreadLoop queue;
 
   private final Map<String, Account> accounts = new HashMap<>();
 
-  /** Accounts with a waiting task and no running one, in the order of their turns. */
+  /** Accounts that have a waiting task and no running task, in round-robin order. */
   private final Deque<Account> turns = new ArrayDeque<>();
 
   private int running;
 
-  /** The tasks of one user name, whether or not there is such a user. */
+  /** The tasks for one user name. The user need not exist. */
   private static final class Account {
     private final String user;
     private final Deque<Task> waiting = new ArrayDeque<>();
@@ -79,7 +80,7 @@ public final class LoginPool implements AutoCloseable {
       this.user = user;
     }
 
-    /** Returns a task that a new caller can share, or null. */
+    /** Returns the running or waiting task with this key, or null. */
     @Nullable Task find(Object key) {
       if (running != null && running.key.equals(key)) {
         return running;
@@ -106,7 +107,9 @@ public final class LoginPool implements AutoCloseable {
 
   private record Caller(Loop loop, long deadlineNs, Promise<Object> promise) {}
 
-  /** Creates the pool of a member, with one thread less than there are cores, and at most 8. */
+  /**
+   * Creates a member's pool, with one thread fewer than there are cores (at least 1, at most 8).
+   */
   public static LoginPool of(Resources resources, MemoryAccount memory, FatalHandler fatal) {
     return new LoginPool(
         Math.max(1, Math.min(MAX_THREADS, resources.processors() - 1)), memory, fatal);
@@ -115,8 +118,8 @@ public final class LoginPool implements AutoCloseable {
   /**
    * Creates a pool.
    *
-   * @param threadCount tasks that run at the same time, 1 or more
-   * @param memory counts the callers that wait; those that do not fit are refused
+   * @param threadCount the number of tasks that run concurrently, at least 1
+   * @param memory accounts for waiting callers; those that do not fit are rejected
    */
   LoginPool(int threadCount, MemoryAccount memory, FatalHandler fatal) {
     this.threadCount = threadCount;
@@ -128,7 +131,7 @@ public final class LoginPool implements AutoCloseable {
             threadCount, task -> thread("login-" + next.getAndIncrement(), task));
   }
 
-  @SuppressWarnings("ThreadPriorityCheck") // a help where it works; Linux mostly ignores it
+  @SuppressWarnings("ThreadPriorityCheck") // Best effort; Linux mostly ignores it.
   private static Thread thread(String name, Runnable task) {
     Thread thread = new Thread(task, name);
     thread.setDaemon(true);
@@ -139,15 +142,16 @@ public final class LoginPool implements AutoCloseable {
   /**
    * Runs a task.
    *
-   * @param loop the future completes there
-   * @param deadlineNs on that loop's clock
-   * @param user name for which the task runs; tasks of one name run one after another
-   * @param key tasks of one user with equal keys have the same result. A task that is waiting or
-   *     running is shared by later callers with an equal key; the key is kept until it ends
-   * @param work computes the result, which may be shared; what it throws fails the future
-   * @return fails with {@link EtcdError#TOO_MANY_REQUESTS} when too many callers wait
+   * @param loop the event loop on which the future completes
+   * @param deadlineNs the deadline on that loop's clock
+   * @param user the user name; tasks for the same name run sequentially
+   * @param key identifies the result among this user's tasks. Later callers with an equal key share
+   *     a waiting or running task. The key is retained until the task finishes
+   * @param work computes the result, which may be shared; an exception fails the future
+   * @return a future that fails with {@link EtcdError#TOO_MANY_REQUESTS} if too many callers are
+   *     waiting
    */
-  @SuppressWarnings("unchecked") // equal keys belong to work of the same kind
+  @SuppressWarnings("unchecked") // Equal keys imply the same result type.
   <T> Future<T> run(Loop loop, long deadlineNs, String user, Object key, Supplier<T> work) {
     if (!memory.tryAcquire(CALLER_BYTES)) {
       return Future.failedFuture(BackPressure.Reason.LOGINS.exception());
@@ -158,7 +162,7 @@ public final class LoginPool implements AutoCloseable {
     return promise.future();
   }
 
-  /** Number of callers that wait for a result, for metrics. */
+  /** Returns the number of callers waiting for a result, for metrics. */
   public int waiting() {
     return (int) (memory.usedBytes() / CALLER_BYTES);
   }
@@ -220,13 +224,13 @@ public final class LoginPool implements AutoCloseable {
     caller.promise.fail(error);
   }
 
-  /** Runs on a thread of the pool. */
+  /** Runs on a pool thread. */
   private void compute(Account account, Task task) {
     Future<Object> result;
     try {
       result = Future.succeededFuture(task.work.get());
     } catch (Throwable e) {
-      result = Future.failedFuture(e); // errors too, or the clients would wait for ever
+      result = Future.failedFuture(e); // Including Errors, or clients would wait forever.
     }
     Future<Object> done = result;
     queue.execute(() -> finish(account, task, done));
@@ -250,9 +254,9 @@ public final class LoginPool implements AutoCloseable {
   }
 
   /**
-   * Answers callers on their event loop, one group after another. Each answer starts more work
-   * there, such as the issue of a token, and 10,000 of them at once would delay renewals by some
-   * hundred milliseconds.
+   * Completes callers on their event loop, one batch at a time. Each completion triggers more work
+   * there, such as issuing a token, and 10,000 in a row would delay lease renewals by hundreds of
+   * milliseconds.
    */
   private static void answer(Loop loop, List<Caller> callers, int from, Future<Object> result) {
     int to = Math.min(callers.size(), from + GROUP);
@@ -265,8 +269,8 @@ public final class LoginPool implements AutoCloseable {
   }
 
   /**
-   * Ends the threads, each after its current task. To be called when no client is served any more:
-   * those that still wait get no result.
+   * Stops the threads after their current tasks. Call it only once clients are no longer served,
+   * because callers that are still waiting get no result.
    */
   @Override
   public void close() {

@@ -14,16 +14,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all client loops of a member share to log users in: passwords, tokens, and the threads that
- * compute for them.
+ * The authentication state shared by a member's client event loops: the password hasher, the token
+ * provider and their thread pools.
  */
 public final class Logins implements AutoCloseable {
 
   /**
-   * The clocks by which tokens expire.
+   * The clocks used for token expiry.
    *
-   * @param nowNs monotonic, for simple tokens
-   * @param unixMs the time of day, for signed tokens
+   * @param nowNs the monotonic clock, for simple tokens
+   * @param unixMs the wall clock, for signed tokens
    */
   public record Clocks(LongSupplier nowNs, LongSupplier unixMs) {}
 
@@ -38,11 +38,11 @@ public final class Logins implements AutoCloseable {
   }
 
   /**
-   * Reads the keys of signed tokens. Called before anything else starts, since a wrong file must
-   * end the start.
+   * Reads the JWT keys. Called before anything else starts, because an invalid key file must fail
+   * startup.
    *
-   * @return null for simple tokens
-   * @throws StartException names the file, and the rule that it breaks
+   * @return null if simple tokens are configured
+   * @throws StartException if a key is unusable; the message names the file and the problem
    */
   public static @Nullable JwtKeys readKeys(NodeConfig.Auth settings) {
     NodeConfig.Jwt jwt = settings.jwt();
@@ -57,9 +57,9 @@ public final class Logins implements AutoCloseable {
   }
 
   /**
-   * Starts the threads.
+   * Starts the thread pools.
    *
-   * @param keys as {@link #readKeys} returned them
+   * @param keys the result of {@link #readKeys}
    */
   public static Logins start(
       NodeConfig.Auth settings,
@@ -78,14 +78,15 @@ public final class Logins implements AutoCloseable {
       Tokens simple = new SimpleTokens(memory, consensus, settings.tokenTtlNs(), clocks.nowNs());
       return new Logins(List.of(hashers), passwords, simple);
     }
-    // Threads and memory of their own, so that wrong passwords neither delay nor displace a token.
+    // Signing has its own threads and memory, so that wrong passwords cannot delay or crowd out
+    // token requests.
     LoginPool signers =
         LoginPool.of(resources, ledger.account(MemoryUse.WAITING_SIGNATURES), fatal);
     Tokens signed = new JwtTokens(keys, jwt.ttlNs(), signers, readers, clocks.unixMs(), memory);
     return new Logins(List.of(hashers, signers), passwords, signed);
   }
 
-  /** Logins that wait for a computation. */
+  /** Returns the number of logins waiting for a hash or a signature. */
   public int waiting() {
     return pools.stream().mapToInt(LoginPool::waiting).sum();
   }
@@ -98,7 +99,7 @@ public final class Logins implements AutoCloseable {
     return tokens;
   }
 
-  /** Ends the threads. To be called when no client is served any more. */
+  /** Stops the threads. Call it only once clients are no longer served. */
   @Override
   public void close() {
     pools.forEach(LoginPool::close);

@@ -15,13 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hashes and checks passwords with bcrypt, on the threads of {@link LoginPool}. The hashes are
- * those of etcd: {@code $2a$}, the cost, and 53 characters for salt and digest.
+ * Hashes and verifies passwords with bcrypt, on {@link LoginPool} threads. Hashes have etcd's
+ * format: {@code $2a$}, the cost, and 53 characters of salt and digest.
  *
- * <p>Clients that send the same password for the same hash at the same time share one computation.
- * The password is in memory until that ends.
+ * <p>Concurrent attempts with the same password and hash share one computation. The password stays
+ * in memory until that computation finishes.
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 public final class PasswordHasher {
 
@@ -29,10 +29,12 @@ public final class PasswordHasher {
 
   private static final int DEFAULT_COST = 10;
 
-  /** Bcrypt uses no more bytes of a password. */
+  /** Bcrypt uses only this many bytes of a password. */
   private static final int MAX_BYTES = 72;
 
-  /** The passwords that are known to match one hash, as the bytes that bcrypt uses. Any thread. */
+  /**
+   * The passwords known to match one hash, in the form of the bytes that bcrypt uses. Thread-safe.
+   */
   public interface Matches {
     boolean contains(byte[] password);
 
@@ -43,14 +45,14 @@ public final class PasswordHasher {
   private final LoginPool pool;
   private final int cost;
 
-  /** A hash that no password has. */
+  /** A hash that no password matches. */
   private final String decoy;
 
   /**
-   * Creates the hasher of a member.
+   * Creates a member's hasher.
    *
-   * @param cost work for a new hash, as a power of two from 4 to 31. As in etcd, 10 is used instead
-   *     of another value, with a warning
+   * @param cost the base-2 logarithm of the work for a new hash, from 4 to 31. As in etcd, any
+   *     other value is replaced by 10, with a warning
    */
   public PasswordHasher(LoginPool pool, int cost) {
     this.pool = pool;
@@ -70,17 +72,17 @@ public final class PasswordHasher {
   /**
    * Hashes a new password.
    *
-   * @param loop the future completes there
-   * @param deadlineNs on that loop's clock
-   * @param user name of the user that gets the password
-   * @return the hash; fails when the password has more than 72 bytes, or when too many clients wait
+   * @param loop the event loop on which the future completes
+   * @param deadlineNs the deadline on that loop's clock
+   * @param user the user whose password is being set
+   * @return the hash; fails if the password is longer than 72 bytes or too many clients are waiting
    */
   public Future<String> hash(Loop loop, long deadlineNs, String user, String password) {
     byte[] bytes = firstBytes(password, MAX_BYTES + 1);
     if (bytes.length > MAX_BYTES) {
       return Future.failedFuture(EtcdError.PASSWORD_TOO_LONG.exception());
     }
-    Object unshared = new Object(); // each hash needs a salt of its own
+    Object unshared = new Object(); // Each hash needs its own salt.
     return pool.run(
         loop,
         deadlineNs,
@@ -90,16 +92,16 @@ public final class PasswordHasher {
   }
 
   /**
-   * Checks a password. As in etcd, bytes after the 72nd do not matter. A password that begins with
-   * a byte order mark is also tried without it, since clients read passwords from files. It is
-   * tried as it is first, since the API stores any password.
+   * Verifies a password. As in etcd, only the first 72 bytes matter. A password that begins with a
+   * byte order mark is also tried without it, because clients read passwords from files. The
+   * unmodified password is tried first, because the API can store any password.
    *
-   * @param loop the future completes there
-   * @param deadlineNs on that loop's clock
-   * @param hash null if there is no such user, empty if it has no password. Both take as long as a
-   *     wrong password, so that the time does not tell which users exist
-   * @param known a password in it is accepted at once, and a right one is added
-   * @return whether the password is right; fails when too many clients wait
+   * @param loop the event loop on which the future completes
+   * @param deadlineNs the deadline on that loop's clock
+   * @param hash null if the user does not exist, or empty if the user has no password. Both cases
+   *     take as long as a wrong password, so that timing does not reveal which users exist
+   * @param known passwords to accept without hashing; a correct password is added to it
+   * @return whether the password is correct; fails if too many clients are waiting
    */
   public Future<Boolean> verify(
       Loop loop,
@@ -123,10 +125,10 @@ public final class PasswordHasher {
                     : pool.run(loop, deadlineNs, user, unmarked, () -> check(unmarked, known)));
   }
 
-  /** Runs on a thread of the pool. */
+  /** Runs on a pool thread. */
   private boolean check(Attempt attempt, Matches known) {
     if (known.contains(attempt.password)) {
-      return true; // another member has verified it while it waited here
+      return true; // Another member verified it while this task was queued.
     }
     checks.increment();
     boolean right = attempt.matches();
@@ -136,20 +138,23 @@ public final class PasswordHasher {
     return right;
   }
 
-  /** Number of hashes that were computed to check a password, right or wrong. */
+  /** Returns the number of hashes computed to verify passwords, whether correct or not. */
   public long checks() {
     return checks.sum();
   }
 
-  /** Returns the password in UTF-8, cut after some bytes. It may be as long as a request. */
+  /**
+   * Returns at most {@code count} bytes of the password in UTF-8. The password may be as large as a
+   * request, so only its beginning is encoded.
+   */
   private static byte[] firstBytes(String password, int count) {
-    // One character more, so that the cut does not split the last one, which may be a pair.
+    // Take one extra char, so that the last character needed is not a split surrogate pair.
     String start = password.substring(0, Math.min(password.length(), count + 1));
     byte[] bytes = start.getBytes(StandardCharsets.UTF_8);
     return bytes.length > count ? Arrays.copyOf(bytes, count) : bytes;
   }
 
-  /** A password for a hash. Equal attempts have the same result. */
+  /** A password to verify against a hash. Equal attempts have the same result. */
   private record Attempt(String hash, byte[] password) {
 
     boolean matches() {
@@ -157,11 +162,11 @@ public final class PasswordHasher {
         byte[] expected = hash.getBytes(StandardCharsets.US_ASCII);
         return BCrypt.verifyer().verify(password, expected).verified;
       } catch (IllegalArgumentException malformed) {
-        return false; // administrators may store any text as a hash
+        return false; // Administrators can store any text as a hash.
       }
     }
 
-    /** Compares passwords in constant time: one of them may be a guess, the other the real one. */
+    /** Compares passwords in constant time, because one may be a guess and the other correct. */
     @Override
     public boolean equals(@Nullable Object other) {
       return other instanceof Attempt attempt

@@ -30,18 +30,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * etcd's simple tokens: random letters, a dot, and the log index at which the token was issued.
- * Issuing is replicated, so that every member knows the token. The letters themselves are nowhere
- * but at the client: log and members have their SHA-256 hash, by which a token is also found. So
- * the time of a comparison tells nothing about the letters.
+ * etcd's simple tokens: a secret of random letters, a dot, and the log index at which the token was
+ * issued. Tokens are issued through Raft, so every member knows them. Only the client has the
+ * secret. The log and the members store its SHA-256 hash, which is also the lookup key, so
+ * comparison timing reveals nothing about the secret.
  *
- * <p>A token ends when its user is deleted or gets another password, and when authentication is
- * disabled. Each member forgets a token that it has not seen for the TTL, and all tokens when it
- * restarts. When a member knows too many tokens, it forgets those that were not used for the
- * longest time. The clients then get {@link EtcdError#INVALID_TOKEN} and log in again by
- * themselves.
+ * <p>A token becomes invalid when its user is deleted, the user's password changes, or
+ * authentication is disabled. A member forgets a token that it has not seen for the TTL, and
+ * forgets all tokens on restart. When it has too many tokens, it evicts the least recently used.
+ * The affected clients get {@link EtcdError#INVALID_TOKEN} and reauthenticate automatically.
  *
- * <p>Any thread, except {@link #issued}.
+ * <p>Thread-safe, except for {@link #issued}.
  */
 public final class SimpleTokens implements Tokens {
 
@@ -50,13 +49,13 @@ public final class SimpleTokens implements Tokens {
   private static final int SECRET_LETTERS = 24; // 136 bits
   private static final int LETTERS = 52;
 
-  /** Sessions that are examined for each new one. */
+  /** Number of existing sessions to sweep for each new one. */
   private static final int SWEPT_AT_ONCE = 8;
 
-  /** Heap that a session takes. */
+  /** Heap used by one session. */
   static final int SESSION_BYTES = 320;
 
-  /** Cloned for each token, which is faster than to look the algorithm up. */
+  /** Cloned for each token, which is faster than looking up the algorithm. */
   private static final MessageDigest SHA256 = sha256();
 
   private final Consensus consensus;
@@ -67,7 +66,7 @@ public final class SimpleTokens implements Tokens {
   private final ConcurrentMap<ByteString, Session> sessions = new ConcurrentHashMap<>();
   private Iterator<Map.Entry<ByteString, Session>> sweep = sessions.entrySet().iterator();
 
-  /** What this member knows about a token besides its hash. */
+  /** The state of a token on this member, apart from its hash. */
   private static final class Session {
     private final String user;
     private final String index;
@@ -83,10 +82,10 @@ public final class SimpleTokens implements Tokens {
   }
 
   /**
-   * Creates the tokens of a member.
+   * Creates a member's token provider.
    *
-   * @param memory counts the tokens that it knows
-   * @param ttlNs how long a token lives without being used
+   * @param memory accounts for the known tokens
+   * @param ttlNs the idle time after which a token expires
    * @param nowNs a monotonic clock
    */
   public SimpleTokens(MemoryAccount memory, Consensus consensus, long ttlNs, LongSupplier nowNs) {
@@ -121,7 +120,10 @@ public final class SimpleTokens implements Tokens {
     return now - session.lastUsedNs > ttlNs;
   }
 
-  /** Waits until this member has applied the command that issued the token, if that is to come. */
+  /**
+   * If the token's log index is not yet applied, waits for this member to catch up and verifies the
+   * token again.
+   */
   @Override
   public Future<@Nullable Caller> verifyNew(Loop loop, long deadlineNs, String token, View view) {
     String index = token.substring(token.lastIndexOf('.') + 1);
@@ -131,7 +133,9 @@ public final class SimpleTokens implements Tokens {
         : Future.succeededFuture(null);
   }
 
-  /** Outlasts a change of leader, which would otherwise cancel the watch that brings the token. */
+  /**
+   * Retries after a leader change, which would otherwise cancel the watch that presented the token.
+   */
   private Future<View> currentView(Loop loop, long deadlineNs) {
     return consensus
         .linearizable(loop, deadlineNs)
@@ -189,8 +193,9 @@ public final class SimpleTokens implements Tokens {
   }
 
   /**
-   * Examines a few sessions, the next ones at each call. It removes those that have expired, so
-   * that their number stays in proportion, and the least recently used one if there are too many.
+   * Examines the next few sessions in a rolling sweep. Removes the expired ones, which keeps their
+   * share of the map bounded. If memory is full, also evicts the least recently used of those
+   * examined.
    */
   private void sweep(long now) {
     Map.Entry<ByteString, Session> oldest = null;
@@ -217,7 +222,7 @@ public final class SimpleTokens implements Tokens {
     }
   }
 
-  /** Number of tokens that this member knows. */
+  /** Returns the number of tokens that this member knows. */
   public int size() {
     return sessions.size();
   }
@@ -229,7 +234,7 @@ public final class SimpleTokens implements Tokens {
       random.nextBytes(bytes);
       for (int i = 0; i < bytes.length && letters.length() < SECRET_LETTERS; i++) {
         int value = bytes[i] & 0xff;
-        if (value < 4 * LETTERS) { // higher ones would make some letters more likely
+        if (value < 4 * LETTERS) { // Higher values would bias the letters.
           int letter = value % LETTERS;
           letters.append((char) (letter < 26 ? 'A' + letter : 'a' + letter - 26));
         }
@@ -238,13 +243,13 @@ public final class SimpleTokens implements Tokens {
     return letters.toString();
   }
 
-  /** Returns the SHA-256 hash under which a member keeps a token. */
+  /** Returns the SHA-256 hash under which a member stores a token. */
   static ByteString digest(String secret) {
     try {
       MessageDigest sha256 = (MessageDigest) SHA256.clone();
       return ByteString.copyFrom(sha256.digest(secret.getBytes(StandardCharsets.UTF_8)));
     } catch (CloneNotSupportedException e) {
-      throw new IllegalStateException(e); // the digests of every JDK can be cloned
+      throw new IllegalStateException(e); // Every JDK's digests are cloneable.
     }
   }
 
@@ -252,7 +257,7 @@ public final class SimpleTokens implements Tokens {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e); // every JDK has it
+      throw new IllegalStateException(e); // Every JDK has SHA-256.
     }
   }
 }

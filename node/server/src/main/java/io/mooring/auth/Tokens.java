@@ -8,48 +8,48 @@ import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Issues tokens after a login with a password, and finds the user of a token. A client sends its
- * token with every request, and uses it with all members. Any thread.
+ * Issues tokens after password authentication, and resolves tokens to users. A client sends its
+ * token with every request, to any member. Thread-safe.
  */
 public interface Tokens {
 
   /**
-   * Finds the user of a token that this member knows already. Cheap enough for every request.
+   * Resolves a token that this member already knows. Cheap enough to call for every request.
    *
-   * @param token as the client sent it; may be anything
-   * @param view this member's newest view
-   * @return the user; null if the token is invalid, or if {@link #verifyNew} must decide
+   * @param token the untrusted text that the client sent
+   * @param view this member's latest view
+   * @return the user, or null if the token is invalid or {@link #verifyNew} must decide
    */
   @Nullable Caller verify(String token, View view);
 
   /**
-   * Finds the user of a token that {@link #verify} did not accept. This may take longer: another
-   * member has issued the token a moment ago, or its signature was not checked yet.
+   * Resolves a token that {@link #verify} did not accept. This is the slow path: another member may
+   * have only just issued the token, or its signature may not have been verified yet.
    *
-   * @param loop the future completes there
-   * @param deadlineNs on that loop's clock
-   * @param view the view that {@link #verify} got
+   * @param loop the event loop on which the future completes
+   * @param deadlineNs the deadline on that loop's clock
+   * @param view the view that was passed to {@link #verify}
    * @return the user, or null if the token is invalid; fails with an {@link
-   *     io.mooring.api.error.EtcdException} if that cannot be decided
+   *     io.mooring.api.error.EtcdException} if its validity cannot be determined
    */
   Future<@Nullable Caller> verifyNew(Loop loop, long deadlineNs, String token, View view);
 
   /**
    * Issues a token.
    *
-   * @param loop the future completes there
-   * @param deadlineNs on that loop's clock
-   * @param user an existing user, whose password was just checked
-   * @param view the view against which it was checked
+   * @param loop the event loop on which the future completes
+   * @param deadlineNs the deadline on that loop's clock
+   * @param user an existing user whose password has just been verified
+   * @param view the view against which the password was verified
    * @return the token; fails with an {@link io.mooring.api.error.EtcdException}
    */
   Future<String> issue(Loop loop, long deadlineNs, String user, View view);
 
   /**
-   * Makes a token known to this member, which any member has issued through the log. Apply thread.
+   * Registers a token that any member has issued through the Raft log. Called on the apply thread.
    *
-   * @param index log index of the command
-   * @param authRevision revision of the auth tables at that index
+   * @param index the command's log index
+   * @param authRevision the auth revision at that index
    */
   default void issued(long index, IssueToken token, long authRevision) {}
 }

@@ -1,9 +1,9 @@
 /**
- * Authentication: passwords and tokens, which {@link io.mooring.auth.Logins} holds for a member.
- * The package {@code machine.auth} decides what a user may do.
+ * Authentication: passwords and tokens. Start with {@link io.mooring.auth.Logins}, which holds both
+ * for a member. Authorization is in the package {@code machine.auth}.
  *
- * <p>Hashes of passwords and signatures are computed on the threads of {@link LoginPool}, never on
- * an event loop.
+ * <p>Password hashes and signatures are computed on {@link LoginPool} threads, never on an event
+ * loop.
  *
  * <p>Internal: not a supported API.
  */

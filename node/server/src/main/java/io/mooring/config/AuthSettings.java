@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads the settings for passwords and tokens. */
 final class AuthSettings {
 
-  /** etcd uses this number when auth-token-ttl is 0. */
+  /** The value that etcd uses when {@code auth-token-ttl} is 0. */
   private static final long DEFAULT_TTL_SECONDS = 300;
 
   /** A signed token states its expiry in whole seconds. */

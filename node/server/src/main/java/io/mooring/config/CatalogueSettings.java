@@ -11,12 +11,13 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The settings of the catalogue of services.
+ * The service catalog settings.
  *
- * @param sources the default prefixes, and those that the operator has added
- * @param maxBytes limit of its heap; 0 for a part of the member's heap
- * @param probedNetworks where health checks may connect; none turns probes off
- * @param orphanRetentionNs how long a control key outlasts its instance; 0 for ever
+ * @param sources the default prefixes, plus those that the operator has added
+ * @param maxBytes the catalog's heap limit; 0 for the default share of the member's heap
+ * @param probedNetworks the networks that health checks may connect to; empty disables probes
+ * @param orphanRetentionNs how long an override is kept after its instance is gone; 0 keeps it
+ *     indefinitely
  */
 public record CatalogueSettings(
     boolean enabled,
@@ -27,7 +28,10 @@ public record CatalogueSettings(
 
   private static final long MIN_BYTES = 64 << 10;
 
-  /** The Java client has fixed prefixes, so its layout is at no other. */
+  /**
+   * The layouts allowed for additional prefixes. The Java client's layout is excluded because its
+   * prefixes are fixed.
+   */
   private static final List<String> LAYOUTS =
       Stream.of(Layout.values()).filter(it -> it != Layout.MOORING).map(Layout::text).toList();
 
@@ -63,9 +67,9 @@ public record CatalogueSettings(
   }
 
   /**
-   * Returns the default sources, and those of entries {@code LAYOUT=PREFIX}.
+   * Returns the default sources, plus one for each {@code LAYOUT=PREFIX} entry.
    *
-   * @param refuse makes the exception for a rule that an entry breaks
+   * @param refuse creates the exception for an invalid entry from a description of the problem
    */
   public static List<Source> sources(
       List<String> entries, Function<String, RuntimeException> refuse) {
@@ -106,7 +110,7 @@ public record CatalogueSettings(
     return new Source(layout, prefix);
   }
 
-  /** Returns the limit of the catalogue's heap in a member with these resources. */
+  /** Returns the catalog's heap limit on a member with the given resources. */
   public long maxBytes(Resources resources) {
     return maxBytes > 0 ? maxBytes : MemoryUse.CATALOGUE.limitBytes(resources.heapBytes());
   }

@@ -18,10 +18,16 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Reads where a first start finds the members of its cluster: in a list, in DNS or by a token. */
+/**
+ * Reads how a member finds the initial members at first startup: from a static list, DNS or a
+ * discovery token.
+ */
 final class ClusterSettings {
 
-  /** etcd's default of initial-cluster. It takes this text for "not set" even if a user sets it. */
+  /**
+   * etcd's default for {@code initial-cluster}. etcd treats this value as unset even if the user
+   * sets it explicitly.
+   */
   private static final String DEFAULT_OF_ETCD = "default=http://localhost:2380";
 
   private final Settings settings;
@@ -37,8 +43,8 @@ final class ClusterSettings {
   }
 
   /**
-   * Replaces the default of the advertised peer URLs, which is localhost, for a member that listens
-   * on all addresses and has others to meet. etcd advertises the {@link DefaultHost} then.
+   * Replaces the default advertised peer URL (localhost) if the member listens on a wildcard
+   * address and has peers. etcd advertises the {@link DefaultHost} in that case.
    */
   Urls withAdvertisedPeers(Urls urls) {
     URI listen = urls.listenPeer().get(0);
@@ -53,7 +59,7 @@ final class ClusterSettings {
               ? List.of(DefaultHost.replaceWildcard(listen))
               : members(urls).getOrDefault(name, urls.advertisePeer());
     } catch (ConfigException e) {
-      return urls; // read decides whether this ends the start
+      return urls; // read() decides whether this fails startup.
     }
     return new Urls(
         urls.listenClient(),
@@ -66,7 +72,7 @@ final class ClusterSettings {
 
   Cluster read(Urls urls) {
     Setting state = settings.get("initial-cluster-state");
-    // An empty value is a fault of a template, and "new" is no safe guess for it.
+    // An empty value indicates a broken template, and defaulting to "new" would be unsafe.
     if (state.value().isBlank()) {
       throw state.refuse("must be one of new, existing, auto, join");
     }
@@ -87,7 +93,7 @@ final class ClusterSettings {
         throw e;
       }
       settings.warn(e.getMessage() + "; ignored because it is only used at bootstrap");
-      // Without members no cluster can be founded, should the directory turn out to have no data.
+      // An empty member list prevents bootstrapping if the directory turns out to have no data.
       return new Cluster(Map.of(), token, chosen, null, null);
     }
   }
@@ -111,7 +117,7 @@ final class ClusterSettings {
     Set<URI> seen = new HashSet<>();
     for (String part : initialCluster.value().split(",", -1)) {
       if (part.isBlank()) {
-        continue; // templates end their lists with a comma
+        continue; // Templates often leave a trailing comma.
       }
       int equals = part.indexOf('=');
       if (equals < 0) {
@@ -122,7 +128,7 @@ final class ClusterSettings {
         throw initialCluster.refuse("contains the duplicate URL " + url);
       }
       String member = part.substring(0, equals).strip();
-      // A member with several URLs has its name several times.
+      // A member with several URLs is listed once per URL.
       members
           .computeIfAbsent(member.isEmpty() ? "default" : member, n -> new ArrayList<>())
           .add(url);
@@ -181,7 +187,7 @@ final class ClusterSettings {
         settings.get("discovery-request-timeout").durationOrDefaultNs());
   }
 
-  /** Returns a value in the one spelling that the options of a connection have. */
+  /** Returns a value in the canonical form that connection options expect. */
   private static String option(Setting setting) {
     return switch (setting.flag().kind()) {
       case SWITCH -> Boolean.toString(setting.isTrue());

@@ -7,16 +7,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Parses the command line like Go's flag package: {@code --x v}, {@code --x=v}, or both with one
- * dash. A switch may also have true or false as the next word. There is no library for it because
- * loading one would take a tenth of the time of a start.
+ * Parses the command line like Go's flag package: {@code --x v} or {@code --x=v}, with one or two
+ * dashes. A boolean flag may also be followed by a separate {@code true} or {@code false}. No
+ * library is used, because loading one would take a tenth of the startup time.
  */
 public final class CommandLineParser {
 
-  /** Flags of earlier releases of etcd, and those that its builds for code coverage are given. */
+  /**
+   * Prefixes of flags from earlier etcd releases, and of flags passed to etcd's code coverage
+   * builds.
+   */
   private static final List<String> IGNORED_PREFIXES = List.of("experimental-", "test.");
 
-  /** What the program does. */
+  /** The action that the command line requests. */
   public enum Action {
     START,
     HELP,
@@ -26,10 +29,10 @@ public final class CommandLineParser {
   /**
    * The parsed command line.
    *
-   * @param action what to do
-   * @param flags values by flag name; the last one wins when a flag is repeated, unless it is of
-   *     the kind {@link Flag.Kind#PAIRS}
-   * @param notes flags that were accepted and have no effect
+   * @param action the requested action
+   * @param flags values by flag name; if a flag is repeated, the last value wins, except for {@link
+   *     Flag.Kind#PAIRS} flags
+   * @param notes messages about flags that were accepted but have no effect
    */
   public record Parsed(Action action, Map<String, String> flags, List<String> notes) {}
 
@@ -44,9 +47,10 @@ public final class CommandLineParser {
   }
 
   /**
-   * Parses arguments.
+   * Parses the arguments.
    *
-   * @throws ConfigException for a flag that cannot be parsed (exit code 2) or an extra word (1)
+   * @throws ConfigException if a flag cannot be parsed (exit code 2) or there is an extra argument
+   *     (exit code 1)
    */
   public static Parsed parse(String... args) {
     CommandLineParser parser = new CommandLineParser(List.of(args));
@@ -60,13 +64,13 @@ public final class CommandLineParser {
   }
 
   private void flag(String word) {
-    // An empty word is what a script makes of an unset variable in quotes.
+    // Scripts produce an empty argument for a quoted variable that is unset.
     if (word.isEmpty() || (word.equals("--") && next == words.size())) {
       return;
     }
     if (!word.startsWith("-") || word.equals("-") || word.equals("--")) {
       throw ConfigException.of(
-          // It may be a password, or the rest of one that contains a space.
+          // Omit the argument: it may be a password, or part of one that contains a space.
           "unexpected argument at position "
               + next
               + PastedText.hint(word)
@@ -93,12 +97,12 @@ public final class CommandLineParser {
     }
   }
 
-  /** Returns the value of a flag that is given twice. */
+  /** Merges the values of a flag that is given twice. */
   public static String repeated(String name, String first, String last) {
     return hasPairs(name) ? first + "\n" + last : last;
   }
 
-  /** Returns the value of a flag that has several items. */
+  /** Joins several items into one flag value. */
   public static String list(String name, List<String> items) {
     return String.join(hasPairs(name) ? "\n" : ",", items);
   }
@@ -108,7 +112,10 @@ public final class CommandLineParser {
     return flag != null && flag.kind() == Flag.Kind.PAIRS;
   }
 
-  /** Returns the value of a flag without "=". */
+  /**
+   * Returns the value of a flag written without "=", consuming the next argument if it is the
+   * value.
+   */
   private String value(Flag flag) {
     if (flag.kind() == Flag.Kind.SWITCH) {
       return nextIsValue() && Spellings.bool(words.get(next)) != null ? words.get(next++) : "true";

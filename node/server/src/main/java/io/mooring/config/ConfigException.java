@@ -3,7 +3,7 @@ package io.mooring.config;
 import io.mooring.api.error.Secrets;
 import java.util.Locale;
 
-/** An invalid setting. The program prints the message, which is a single line, and ends. */
+/** An invalid setting. The process prints the single-line message and exits. */
 public final class ConfigException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -17,39 +17,42 @@ public final class ConfigException extends RuntimeException {
     this.exitCode = exitCode;
   }
 
-  /** Returns the exception for a value that breaks a rule. Exit code 1. */
+  /** Returns an exception for a value that violates a rule. Exit code 1. */
   public static ConfigException rule(String key, String value, String rule) {
     return displayed(key, Secrets.plainPart(value), rule);
   }
 
-  /** Like {@link #rule}, for the path of a file that cannot be used. */
+  /** Like {@link #rule}, for the path of an unusable file. */
   public static ConfigException file(String key, String path, String rule) {
     return displayed(key, Secrets.singleValue(path), rule);
   }
 
-  /** Like {@link #rule}, for a value from {@link Setting#printable}. */
+  /** Like {@link #rule}, for a value already redacted by {@link Setting#printable}. */
   static ConfigException displayed(String key, String printable, String rule) {
     return new ConfigException(key + ": " + escape(printable) + ": " + rule, 1);
   }
 
-  /** Returns the exception for any other error in the settings. Exit code 1. */
+  /** Returns an exception for any other configuration error. Exit code 1. */
   public static ConfigException of(String message) {
     return new ConfigException(message, 1);
   }
 
-  /** Returns the exception for a command line that cannot be parsed. Exit code 2, as in etcd. */
+  /** Returns an exception for a command line that cannot be parsed. Exit code 2, as in etcd. */
   public static ConfigException usage(String message) {
     return new ConfigException(message, 2);
   }
 
-  /** Describes a stray word of a command line, and does not quote one beside a login. */
+  /**
+   * Describes an unexpected command-line argument. An argument next to credentials is not shown,
+   * because it may be a password.
+   */
   public static String unexpectedArgument(String word, boolean besideLogin) {
     return besideLogin
         ? "unexpected argument (not shown because it may be a password)"
         : "unexpected argument " + quote(word) + PastedText.hint(word);
   }
 
-  /** The exit code of the process. */
+  /** Returns the process exit code. */
   public int exitCode() {
     return exitCode;
   }

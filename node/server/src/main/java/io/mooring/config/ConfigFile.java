@@ -28,14 +28,17 @@ import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 
 /**
- * Reads the configuration file: YAML or JSON of up to 1 MiB, with the names of flags as keys. etcd
- * ignores keys that it does not know, so files that work there have some; each gets a warning.
+ * Reads the configuration file: up to 1 MiB of YAML or JSON, with flag names as keys. etcd ignores
+ * unknown keys, so working etcd files may contain them; each one produces a warning.
  */
 final class ConfigFile {
 
   static final int MAX_BYTES = 1 << 20;
 
-  /** Blocks of etcd's file format. The name of a flag is its block's prefix followed by the key. */
+  /**
+   * Maps each block of etcd's file format to a prefix. The flag name is that prefix followed by the
+   * key.
+   */
   private static final Map<String, String> BLOCKS =
       Map.of(
           "client-transport-security", "",
@@ -48,7 +51,9 @@ final class ConfigFile {
           "discovery-config.secure", "discovery-",
           "discovery-config.auth", "discovery-");
 
-  /** Keys whose flag does not follow that rule; an empty name for those that have no flag. */
+  /**
+   * Exceptions to the naming rule of {@link #BLOCKS}. An empty name means that the key has no flag.
+   */
   private static final Map<String, String> IN_BLOCK =
       Map.of(
           "client-transport-security.allowed-cn", "client-cert-allowed-cn",
@@ -60,8 +65,8 @@ final class ConfigFile {
           "discovery-config.client.auth.token", "");
 
   /**
-   * Keys that earlier releases of etcd had. Files still contain them, above all those that began as
-   * a copy of etcd's sample file. etcd 3.7 ignores them, and so does Mooring.
+   * Keys from earlier etcd releases. They are still common, especially in files copied from etcd's
+   * sample. etcd 3.7 ignores them, and so does Mooring.
    */
   private static final Set<String> REMOVED =
       Set.of(
@@ -81,17 +86,19 @@ final class ConfigFile {
 
   private static final String EXPERIMENTAL = "experimental-";
 
-  /** A longer path is not searched for settings, since each key below it would repeat it. */
+  /**
+   * Longer key paths are not searched for settings, because every nested key would repeat the path.
+   */
   private static final int MAX_NESTED_KEY_LENGTH = 200;
 
-  /** What a decoder makes of bytes that are not of its encoding. */
+  /** The replacement character, which the decoder substitutes for malformed input. */
   private static final char MALFORMED = '\ufffd';
 
   private final Path path;
   private final Settings settings;
   private final Map<String, String> values = new LinkedHashMap<>();
 
-  /** The unknown blocks that have been searched. Aliases can repeat one, even within itself. */
+  /** The unknown blocks already searched. Aliases can repeat a block, even recursively. */
   private final Set<Node> searched = Collections.newSetFromMap(new IdentityHashMap<>());
 
   private ConfigFile(Path path, Settings settings) {
@@ -100,10 +107,10 @@ final class ConfigFile {
   }
 
   /**
-   * Reads a file into values by flag name.
+   * Reads a file and returns its values by flag name.
    *
-   * @param settings is told of each key that is unknown, repeated or without effect
-   * @throws ConfigException names the file
+   * @param settings receives a report for each key that is unknown, repeated or has no effect
+   * @throws ConfigException if the file is unreadable or invalid; the message names the file
    */
   static Map<String, String> read(Path path, Settings settings) {
     ConfigFile file = new ConfigFile(path, settings);
@@ -116,12 +123,12 @@ final class ConfigFile {
     return file.values;
   }
 
-  /** Returns whether a name is that of a feature of etcd that is experimental or removed. */
+  /** Returns whether the name belongs to an experimental or removed etcd feature. */
   static boolean isObsolete(String name) {
     return name.startsWith(EXPERIMENTAL) || REMOVED.contains(name);
   }
 
-  /** Reads the keys of a block, whose name is empty for the top of the file. */
+  /** Reads the keys of a block. The top level has an empty block name. */
   private void readBlock(String block, MappingNode mapping) {
     for (Map.Entry<String, Entry> entry : entries(block, mapping).entrySet()) {
       String key = within(block, entry.getKey());
@@ -162,7 +169,7 @@ final class ConfigFile {
               + " is accepted but has no effect: Mooring does not have this feature");
     } else if (isObsolete(name) || (flag != null && flag.kind() == Flag.Kind.OPTIONAL)) {
       settings.note(name + " has no effect: etcd has removed the feature");
-      misplacedSettings(key, value).forEach(settings::ignore); // as below a heading "config"
+      misplacedSettings(key, value).forEach(settings::ignore); // For example, under a "config" key.
     } else if (name.equals("config-file")) {
       warn("config-file is ignored: it cannot be set in a file");
     } else if (flag == null) {
@@ -190,7 +197,8 @@ final class ConfigFile {
       return;
     }
     if (meant == null && YamlDocument.isNull(entry.value())) {
-      // A key without a value may be the part of an unquoted password after a comma.
+      // Omit the key: without a value, it may be the part of an unquoted password that follows a
+      // comma.
       int line = entry.value().getStartMark().getLine() + 1;
       String warning = "an unknown key on line " + line + " is ignored";
       settings.ignore(new UnknownSetting(String.valueOf(refuse(warning).getMessage()), null));
@@ -208,7 +216,9 @@ final class ConfigFile {
     return Stream.concat(BLOCKS.keySet().stream(), flags).sorted().toList();
   }
 
-  /** Returns the key that was meant, and its place; null if none is similar. */
+  /**
+   * Returns the key that was probably intended, including its location, or null if none is similar.
+   */
   private static @Nullable String meantKey(String block, String written) {
     FlagGuess atTop = FlagGuess.of(written, FlagGuess.flags());
     if (block.isEmpty()) {
@@ -234,7 +244,10 @@ final class ConfigFile {
         .map(name -> name.substring(prefix.length()));
   }
 
-  /** Returns all keys below an unknown one if any of them resembles a setting, and else none. */
+  /**
+   * Returns all keys nested under an unknown key if any of them resembles a setting, or else an
+   * empty list.
+   */
   private List<UnknownSetting> misplacedSettings(String key, Node value) {
     List<UnknownSetting> found = new ArrayList<>();
     if (value instanceof MappingNode) {
@@ -306,7 +319,10 @@ final class ConfigFile {
             String.valueOf(refuse(text).getMessage()), "one YAML document in config-file"));
   }
 
-  /** Encodings other than UTF-8 and UTF-16 do no harm as long as they show only in comments. */
+  /**
+   * Reads the file as UTF-8 or UTF-16. Other encodings are tolerated as long as they affect only
+   * comments.
+   */
   private String readText() {
     byte[] bytes;
     try (InputStream in = Files.newInputStream(path)) {

@@ -13,20 +13,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The address of the network interface with the default route. Like etcd, a member that listens on
- * all addresses advertises this one unless it is told another.
+ * Finds the address of the network interface that has the default route. As in etcd, a member that
+ * listens on a wildcard address advertises this address by default.
  */
 final class DefaultHost {
 
   private DefaultHost() {}
 
-  /** Whether a listen URL stands for all addresses of the machine. */
+  /** Returns whether a listen URL has a wildcard address. */
   static boolean isWildcard(URI url) {
     return MemberUrl.socketPath(url) == null
         && Set.of("0.0.0.0", "::").contains(MemberUrl.host(url));
   }
 
-  /** Returns the URL at which others probably reach a listen URL. */
+  /** Returns the URL at which other hosts can probably reach a listen URL. */
   static URI replaceWildcard(URI url) {
     return isWildcard(url)
         ? URI.create(url.getScheme() + "://" + address() + ":" + url.getPort())
@@ -45,12 +45,15 @@ final class DefaultHost {
         }
       }
     } catch (IOException e) {
-      // As on a system without the table.
+      // Fall back to localhost, as on a system without the routing table.
     }
     return "localhost";
   }
 
-  /** Returns the interface of the first default route in Linux's table; null without one. */
+  /**
+   * Returns the interface of the first default route in Linux's routing table, or null if there is
+   * none.
+   */
   static @Nullable String defaultInterface(List<String> routes) {
     for (String route : routes) {
       // Interface, destination, gateway, flags, references, uses, metric, mask.

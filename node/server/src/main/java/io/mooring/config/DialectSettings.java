@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A protocol of another registry that is turned on.
+ * The settings of an enabled compatibility API.
  *
  * @param name see {@link DialectFlags#name}
- * @param namespace that of requests which name none
- * @param options the values of its own flags, by {@link DialectFlags.Option#name}
+ * @param namespace the namespace for requests that do not specify one
+ * @param options the values of the API's own flags, by {@link DialectFlags.Option#name}
  */
 public record DialectSettings(
     String name, URI listen, String namespace, Map<String, String> options) {
@@ -70,7 +70,7 @@ public record DialectSettings(
     return url;
   }
 
-  /** Returns the name of the flag for its address. */
+  /** Returns the name of the flag that sets the listen address. */
   public String flag() {
     return "listen-" + name;
   }
@@ -79,7 +79,7 @@ public record DialectSettings(
     return Check.present(options.get(option), "an option that is not declared");
   }
 
-  /** Leaves out the options, which may have passwords. */
+  /** Omits the options, which may contain passwords. */
   @Override
   public String toString() {
     return name + " at " + listen;

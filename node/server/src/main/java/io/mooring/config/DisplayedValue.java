@@ -6,11 +6,14 @@ import java.util.regex.Pattern;
 
 /**
  * Applies a flag's {@link Flag.Disclosure} to its value. Even a value that cannot contain a secret
- * may have absorbed another setting through wrong quoting or indentation, and is cut off there.
+ * may have absorbed another setting through wrong quoting or indentation, so it is truncated where
+ * that setting begins.
  */
 final class DisplayedValue {
 
-  /** The leading token and engine options whose values are never secret. */
+  /**
+   * Matches a leading run of auth token options and engine options whose values are never secret.
+   */
   private static final Pattern PUBLIC_OPTIONS =
       Pattern.compile(
           "(?i)(?:(?:jwt|(?:sign-method|ttl|pub-key)=[\\w./@-]*+"

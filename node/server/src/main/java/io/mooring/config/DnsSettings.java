@@ -11,18 +11,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The DNS server for the services of the catalogue.
+ * The settings of the DNS server for the service catalog.
  *
- * @param listen its address, whose port may be 0; null for no server
- * @param domain the labels of its domain from the left, in lower case
- * @param ttlSeconds how long answers may be cached, also negative ones
- * @param prefixes only instances whose keys begin with one of these are served; if it is empty, all
- *     are without users and none are with users
- * @param rateLimit datagrams a second to one address; 0 for no limit
- * @param maxUdpBytes size of a datagram, if the client accepts as much
- * @param maxRecords records in the answer for a name, at least 1
- * @param labelOwners services that get their usual label, whichever others map to it
- * @param datacenter a label that may stand between {@code service} and the domain
+ * @param listen the listen address, whose port may be 0; null if DNS is disabled
+ * @param domain the domain's labels from left to right, in lowercase
+ * @param ttlSeconds how long responses, including negative ones, may be cached
+ * @param prefixes only instances whose keys start with one of these are served. If empty, all
+ *     instances are served, or none when authentication is enabled
+ * @param rateLimit maximum datagrams per second to one address; 0 for no limit
+ * @param maxUdpBytes maximum datagram size, if the client accepts that size
+ * @param maxRecords maximum records in the response for one name, at least 1
+ * @param labelOwners services that keep their usual label even if other service names map to it
+ * @param datacenter an optional label between {@code service} and the domain
  */
 public record DnsSettings(
     @Nullable InetSocketAddress listen,
@@ -35,7 +35,7 @@ public record DnsSettings(
     List<String> labelOwners,
     String datacenter) {
 
-  /** Leaves room for the longest name below it. */
+  /** Leaves room for the longest name under the domain. */
   private static final int MAX_DOMAIN_LENGTH = 100;
 
   private static final long MAX_TTL_NS = TimeUnit.DAYS.toNanos(1);

@@ -16,13 +16,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a member inside another program. They have the server's flags and rules, but no
- * environment, and other defaults: a guest takes no well-known port and no directory that it was
- * not given, and it advertises the URLs on which it listens. Immutable.
+ * The settings of a member embedded in an application. The flags and validation are the same as for
+ * the server, but environment variables are ignored and the defaults differ: an embedded member
+ * uses no well-known port and no directory that it was not given, and it advertises its listen
+ * URLs. Immutable.
  */
 public final class EmbeddedSettings {
 
-  /** The program's own logging back end decides about these. */
+  /** Flags that have no effect, because the application's logging backend controls logging. */
   private static final List<String> LOG_FLAGS =
       List.of(
           "log-level",
@@ -44,12 +45,13 @@ public final class EmbeddedSettings {
   }
 
   /**
-   * Reads and checks settings. Changes no file and opens no socket.
+   * Reads and validates the settings without modifying any file or opening any socket.
    *
    * @param given values by flag name; one of them may name a configuration file
-   * @param engines names of the available storage engines
-   * @param storedEngine returns the engine that has written a data directory; null for none
-   * @throws ConfigException names the first setting that is unknown or invalid, and the rule
+   * @param engines the names of the available storage engines
+   * @param storedEngine returns the engine that wrote a data directory, or null if there is none
+   * @throws ConfigException if a setting is unknown or invalid; the message names the first such
+   *     setting and the problem
    */
   public static EmbeddedSettings read(
       Map<String, String> given,
@@ -62,14 +64,16 @@ public final class EmbeddedSettings {
     addPeerUrls(own, flags);
     Path dataDir = own.get("data-dir").path(own.get("data-dir").value());
     if (dataDir == null && own.isSet("data-dir")) {
-      // More likely a variable that is not set than a wish to lose the data at the next stop.
+      // More likely an unset variable than an intent to lose the data at the next shutdown.
       throw own.get("data-dir").refuse("must not be empty; omit it to use a temporary directory");
     }
     if (dataDir == null && !own.isSet("unsafe-no-fsync")) {
       flags.put("unsafe-no-fsync", "true");
     }
     if (!isGiven(own, TlsProvider.FLAG)) {
-      flags.put(TlsProvider.FLAG, "jdk"); // the program may have any release of Netty's library
+      flags.put(
+          TlsProvider.FLAG,
+          "jdk"); // The application may use any release of Netty's native TLS library.
     }
     if (engines.isEmpty()) {
       throw ConfigException.of(
@@ -87,9 +91,9 @@ public final class EmbeddedSettings {
   }
 
   /**
-   * Checks that there is a flag of this name.
+   * Checks that a flag with this name exists.
    *
-   * @throws ConfigException names the most similar one
+   * @throws ConfigException if it does not; the message suggests the most similar flag
    */
   public static void checkName(String flag) {
     if (FlagCatalogue.instance().find(flag) == null) {
@@ -122,7 +126,10 @@ public final class EmbeddedSettings {
     }
   }
 
-  /** One of the three flags that name this member's peer URLs is enough. */
+  /**
+   * Derives the missing peer URL flags. Any one of the three flags that specify this member's peer
+   * URLs is sufficient.
+   */
   private static void addPeerUrls(Settings own, Map<String, String> flags) {
     boolean listens = isGiven(own, "listen-peer-urls");
     String advertised = String.join(",", own.get("initial-advertise-peer-urls").list());
@@ -138,7 +145,10 @@ public final class EmbeddedSettings {
     }
   }
 
-  /** Returns the default URL, which has TLS if the flags with a prefix provide a certificate. */
+  /**
+   * Returns the default URL, which uses TLS if the flags with the given prefix provide a
+   * certificate.
+   */
   private static String anyLocalPort(Settings own, String prefix) {
     boolean secure = isGiven(own, prefix + "cert-file") || own.get(prefix + "auto-tls").isTrue();
     return (secure ? "https" : "http") + "://127.0.0.1:0";
@@ -160,7 +170,10 @@ public final class EmbeddedSettings {
         .collect(Collectors.joining(","));
   }
 
-  /** The others of a list know this member by a port that nobody could have told them. */
+  /**
+   * Rejects peer port 0 in a multi-member cluster, because the other members must know the port in
+   * advance.
+   */
   private void checkPeerPorts() {
     boolean listed = config.cluster().existing() || config.cluster().members().size() > 1;
     List<URI> own = config.cluster().members().getOrDefault(config.name(), List.of());
@@ -171,7 +184,7 @@ public final class EmbeddedSettings {
     }
   }
 
-  /** Returns these settings with other values for some flags. */
+  /** Returns a copy of these settings with the given flags replaced. */
   public EmbeddedSettings with(Map<String, String> replaced) {
     Map<String, String> all = new LinkedHashMap<>(flags);
     all.putAll(replaced);
@@ -182,7 +195,10 @@ public final class EmbeddedSettings {
     return config;
   }
 
-  /** Whether a data directory was given; if not, that of {@link #config} must not be used. */
+  /**
+   * Returns whether a data directory was specified. If not, the one in {@link #config} must not be
+   * used.
+   */
   public boolean hasDataDir() {
     return settings.isSet("data-dir");
   }
@@ -197,7 +213,7 @@ public final class EmbeddedSettings {
     return settings.get(flag).value();
   }
 
-  /** Lines for the log about settings that have no effect. */
+  /** Returns server log messages about settings that have no effect. */
   public List<String> notes() {
     List<String> notes = new ArrayList<>(settings.notes());
     LOG_FLAGS.stream()

@@ -14,23 +14,23 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The entries of the setting {@code engine-option}. Each is {@code name=value} for whichever engine
- * the member has, or {@code engine.name=value} for one engine, so that the members of a mixed
- * cluster can share their settings.
+ * The entries of the {@code engine-option} setting. Each is either {@code name=value}, for
+ * whichever engine the member uses, or {@code engine.name=value}, for one engine. The second form
+ * lets members with different engines share one configuration.
  *
- * <p>Only their form is checked when they are read. Names and values are checked by {@link
- * #valuesFor}, since it may be the data directory that decides the engine.
+ * <p>Reading checks only the syntax. Names and values are validated later by {@link #valuesFor},
+ * because the data directory may determine the engine.
  *
- * @param entries in the order in which they were given; of two for one option the last wins
- * @param origin the place that sets them, for error messages
+ * @param entries the entries in the order given; if an option is repeated, the last one wins
+ * @param origin where the setting came from, for error messages
  */
 public record EngineOptions(List<Entry> entries, String origin) {
 
   private static final String FLAG = "engine-option";
 
   /**
-   * Repeated flags are joined by line breaks. A comma counts only before {@code name=}, so that a
-   * value may be a list.
+   * Separates entries. Repeated flags are joined by line breaks. A comma is a separator only before
+   * {@code name=}, so that a value can be a list.
    */
   private static final Pattern SEPARATOR = Pattern.compile("\n|,(?=\\s*+(?:[\\w.-]++\\s*+=|,|$))");
 
@@ -39,8 +39,8 @@ public record EngineOptions(List<Entry> entries, String origin) {
   /**
    * One option.
    *
-   * @param engine the engine that it is meant for; empty for that of the member
-   * @param text the whole entry, as an error message may show it
+   * @param engine the engine that it applies to; empty for the member's own engine
+   * @param text the entire entry, redacted for error messages
    */
   public record Entry(String engine, String name, String value, String text) {}
 
@@ -78,17 +78,19 @@ public record EngineOptions(List<Entry> entries, String origin) {
     return new Entry(engine, name, entry.group(3).strip(), part.printable());
   }
 
-  /** Returns the entries that name their engine. */
+  /** Returns only the entries that specify an engine. */
   public EngineOptions named() {
     return new EngineOptions(
         entries.stream().filter(it -> !it.engine().isEmpty()).toList(), origin);
   }
 
   /**
-   * Checks all entries, also those for other engines, and returns the values for one engine.
+   * Validates all entries, including those for other engines, and returns the values for the chosen
+   * engine.
    *
    * @param engines all engines by name
-   * @throws ConfigException names the first entry that is unknown or invalid, and the rule
+   * @throws ConfigException if an entry is unknown or invalid; the message names the first such
+   *     entry and the problem
    */
   public Map<String, String> valuesFor(EngineProvider chosen, Map<String, EngineProvider> engines) {
     Map<String, String> values = new HashMap<>();
@@ -106,7 +108,10 @@ public record EngineOptions(List<Entry> entries, String origin) {
     return values;
   }
 
-  /** An option's parser states its rule, but that of a plug-in may also quote the value. */
+  /**
+   * Returns the rule from an option parser's exception. A plug-in's parser may also quote the
+   * value, which is redacted if necessary.
+   */
   private static String rule(IllegalArgumentException failure, Entry entry) {
     String rule = String.valueOf(failure.getMessage());
     if (failure.getClass() != IllegalArgumentException.class || failure.getCause() != null) {

@@ -3,15 +3,15 @@ package io.mooring.config;
 import java.util.Locale;
 
 /**
- * A flag of the server.
+ * A server flag.
  *
  * @param name the same as in etcd, if etcd has the flag
- * @param kind form of the value
- * @param defaultValue value when nothing sets the flag; empty for "not set"
- * @param group heading in the help
- * @param treatment what this version does with the flag
+ * @param kind the value's type
+ * @param defaultValue the value if nothing sets the flag; empty means unset
+ * @param group the help section
+ * @param treatment whether the flag has an effect in this version
  * @param disclosure how much of the value messages may show
- * @param help complete sentences that make sense on their own, with the rules for the value
+ * @param help complete, self-contained sentences, including any constraints on the value
  */
 public record Flag(
     String name,
@@ -22,10 +22,10 @@ public record Flag(
     Disclosure disclosure,
     String help) {
 
-  /** Forms of values. */
+  /** Value types. */
   public enum Kind {
     TEXT("text"),
-    /** A text that no message shows. */
+    /** Text that is never shown in messages. */
     SECRET("text"),
     NUMBER("n"),
     BYTES("bytes"),
@@ -34,13 +34,13 @@ public record Flag(
     DURATION("duration"),
     LIST("a,b"),
     /**
-     * Entries with a name and a value. Each repetition of the flag adds a line; a file may have a
-     * mapping.
+     * Name-value entries. Each repetition of the flag adds a line, and a configuration file may use
+     * a mapping.
      */
     PAIRS("name=value"),
     URLS("urls"),
     FILE("file"),
-    /** Any value or none, for a flag that is ignored. */
+    /** An optional value of any form, for a flag that is ignored. */
     OPTIONAL("[text]");
 
     private final String label;
@@ -49,7 +49,7 @@ public record Flag(
       this.label = label;
     }
 
-    /** Stands for the value in the help. */
+    /** Returns the placeholder for the value in the help. */
     public String label() {
       return label;
     }
@@ -68,7 +68,7 @@ public record Flag(
     /** Everything, because no entry can contain a secret. */
     ALL;
 
-    /** Returns the disclosure of a flag that declares none. */
+    /** Returns the default disclosure for a value type. */
     static Disclosure of(Kind kind) {
       return switch (kind) {
         case SECRET -> NONE;
@@ -79,7 +79,7 @@ public record Flag(
     }
   }
 
-  /** Headings of the help, in its order. */
+  /** Help sections, in display order. */
   public enum Group {
     MEMBER("Member"),
     STORAGE("Storage"),
@@ -99,21 +99,20 @@ public record Flag(
       this.title = title;
     }
 
-    /** The heading. */
     public String title() {
       return title;
     }
   }
 
-  /** What this version does with a flag. */
+  /** Whether a flag has an effect in this version. */
   public enum Treatment {
     /** The flag has the same effect as in etcd. */
     HONOURED,
-    /** The flag is accepted without effect, and a line in the log says so. */
+    /** The flag is accepted but has no effect, which is noted in the server log. */
     NOTED
   }
 
-  /** Whether the value must not appear in messages. */
+  /** Returns whether the value must not appear in messages. */
   boolean isSecret() {
     return disclosure == Disclosure.NONE;
   }

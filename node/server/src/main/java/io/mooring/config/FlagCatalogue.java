@@ -15,8 +15,8 @@ import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All flags: those of etcd 3.7's server, and a few of Mooring. The help, the documentation, the
- * environment variables and the keys of the configuration file are derived from this table.
+ * All flags: those of the etcd 3.7 server, plus Mooring's own. The help, documentation, environment
+ * variables and configuration file keys are all derived from this table.
  */
 public final class FlagCatalogue {
 
@@ -46,22 +46,21 @@ public final class FlagCatalogue {
     legacy();
   }
 
-  /** The catalogue. */
   public static FlagCatalogue instance() {
     return INSTANCE;
   }
 
-  /** All flags in the order of the help. */
+  /** Returns all flags, in help order. */
   public List<Flag> all() {
     return List.copyOf(byName.values());
   }
 
-  /** Returns the flag with a name, which has no leading dashes; null when there is none. */
+  /** Returns the flag with the given name (without leading dashes), or null if there is none. */
   public @Nullable Flag find(String name) {
     return byName.get(name);
   }
 
-  /** Names of all flags, in the order of the help. */
+  /** Returns the names of all flags, in help order. */
   public List<String> names() {
     return new ArrayList<>(Collections.unmodifiableMap(byName).keySet());
   }

@@ -7,16 +7,16 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The name that an unknown key or variable was probably meant to have.
+ * The name that was probably intended by an unknown key or environment variable.
  *
- * @param distance the number of typing errors that this assumes
+ * @param distance the edit distance from what was written
  */
 record FlagGuess(String name, int distance) {
 
-  /** A key's own name and those of its nearest blocks are all that can spell a flag. */
+  /** Only a key's own name and its innermost enclosing blocks can form a flag name. */
   private static final int MAX_PARTS = 4;
 
-  /** Returns the flags that are worth suggesting: not those that etcd itself ignores. */
+  /** Returns the flags worth suggesting, which excludes those that etcd itself ignores. */
   static List<String> flags() {
     return FlagCatalogue.instance().all().stream()
         .filter(flag -> flag.kind() != Flag.Kind.OPTIONAL)
@@ -25,10 +25,10 @@ record FlagGuess(String name, int distance) {
   }
 
   /**
-   * Returns the best guess for a key; null if no name is similar.
+   * Returns the best guess for a key, or null if no name is similar.
    *
-   * @param key may be nested, with dots. Each of its blocks may be a part of the flag, as in {@code
-   *     storage.engine}, or only a heading, as in {@code tls.cert-file}
+   * @param key may be a dotted path. Each enclosing block may be part of the flag name, as in
+   *     {@code storage.engine}, or just a heading, as in {@code tls.cert-file}
    */
   static @Nullable FlagGuess of(String key, Collection<String> known) {
     FlagGuess best = null;
@@ -44,7 +44,9 @@ record FlagGuess(String name, int distance) {
     return best;
   }
 
-  /** Returns the key with each selection of its blocks, beginning with all of them. */
+  /**
+   * Returns the key prefixed with each subset of its enclosing blocks, starting with the full set.
+   */
   private static List<String> readings(String key) {
     String[] parts = key.toLowerCase(Locale.ROOT).split("\\.", -1);
     List<String> readings = new ArrayList<>();

@@ -5,8 +5,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses durations in the format of Go: {@code 1h30m}, {@code 1.5s}, {@code 100ms}, {@code 0}.
- * Unlike Go it knows days, as in {@code 7d}.
+ * Parses durations in Go's format: {@code 1h30m}, {@code 1.5s}, {@code 100ms}, {@code 0}. Unlike
+ * Go, it also supports days, as in {@code 7d}.
  */
 public final class GoDuration {
 
@@ -24,7 +24,10 @@ public final class GoDuration {
 
   private GoDuration() {}
 
-  /** Returns nanoseconds, which may be negative; null when the text is no duration or too long. */
+  /**
+   * Returns the duration in nanoseconds, which may be negative, or null if the text is invalid or
+   * too long.
+   */
   public static @Nullable Long parse(String text) {
     boolean negative = text.startsWith("-");
     String rest = negative || text.startsWith("+") ? text.substring(1) : text;
@@ -53,7 +56,10 @@ public final class GoDuration {
     return negative ? -total : total;
   }
 
-  /** Only a fraction needs {@link BigDecimal}, whose class takes 10 ms of a start to initialize. */
+  /**
+   * Uses {@link BigDecimal} only for fractions, because initializing that class adds 10 ms to
+   * startup.
+   */
   private static long multiply(String number, long unitNs) {
     return number.contains(".")
         ? new BigDecimal(number)

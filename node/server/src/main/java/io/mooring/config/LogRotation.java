@@ -10,12 +10,12 @@ import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
 
 /**
- * When a log file is replaced by a new one, and which old ones are kept.
+ * When a server log file is rotated, and which old files are kept.
  *
- * @param maxMegabytes size at which a file is replaced
- * @param maxAgeDays older files are deleted; 0 to keep them
- * @param maxBackups number of old files that are kept; 0 for all
- * @param localTime whether the names of old files have local time instead of UTC
+ * @param maxMegabytes the size at which a file is rotated
+ * @param maxAgeDays the age at which old files are deleted; 0 for no limit
+ * @param maxBackups the number of old files to keep; 0 keeps all
+ * @param localTime whether old files are named by local time instead of UTC
  * @param compress whether old files are compressed with gzip
  */
 public record LogRotation(
@@ -30,7 +30,7 @@ public record LogRotation(
   private static final Set<String> KEYS =
       Set.of("maxsize", "maxage", "maxbackups", "localtime", "compress");
 
-  /** Reads the flags; returns null when rotation is off. */
+  /** Reads the rotation flags. Returns null if rotation is disabled. */
   static @Nullable LogRotation read(Settings settings, List<String> outputs) {
     Setting on = settings.get("enable-log-rotation");
     if (!on.isTrue()) {
@@ -56,7 +56,10 @@ public record LogRotation(
         isTrue(setting, json, "compress"));
   }
 
-  /** Parses JSON as YAML, which contains it. A parser of Vert.x would create loggers too early. */
+  /**
+   * Parses the JSON as YAML, which is a superset. Vert.x's JSON parser would create loggers too
+   * early.
+   */
   private static Map<String, Entry> parse(Setting setting) {
     try {
       if (YamlDocument.parse(setting.text(), () -> {}) instanceof MappingNode mapping) {
@@ -64,12 +67,15 @@ public record LogRotation(
             mapping, key -> setting.warn("a key is repeated; using the last value"));
       }
     } catch (YAMLException e) {
-      // The message below says what is expected.
+      // Reported below.
     }
     throw setting.refuse("must be a JSON object such as " + DEFAULT);
   }
 
-  /** A negative number means the same as 0, and one above {@link #MAX_NUMBER} is never reached. */
+  /**
+   * Clamps the value. A negative number is equivalent to 0, and a limit above {@link #MAX_NUMBER}
+   * would never be reached.
+   */
   private static int number(Setting setting, Map<String, Entry> json, String key) {
     Long number = Spellings.wholeNumber(text(json, key));
     if (number == null) {
@@ -86,7 +92,7 @@ public record LogRotation(
     return on;
   }
 
-  /** Returns "0", which is false as well, for a key without a value. */
+  /** Returns "0", which also parses as false, for a missing or null key. */
   private static String text(Map<String, Entry> json, String key) {
     Entry entry = json.get(key);
     return entry == null || YamlDocument.isNull(entry.value())

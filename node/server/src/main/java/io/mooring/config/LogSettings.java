@@ -6,7 +6,7 @@ import java.net.URISyntaxException;
 import java.util.List;
 import java.util.Locale;
 
-/** Reads the settings for the log and for metrics. */
+/** Reads the logging and metrics settings. */
 final class LogSettings {
 
   private static final List<String> LEVELS =
@@ -60,7 +60,7 @@ final class LogSettings {
   private static String output(Setting setting, String text) {
     String place = text.startsWith("file:") ? pathOfUrl(setting, text) : text;
     return switch (place) {
-      // systemd writes the standard error of a service to its journal.
+      // systemd sends a service's standard error to the journal.
       case "default", "systemd/journal" -> "stderr";
       // Under systemd these are sockets, which cannot be opened as files.
       case "/dev/stderr" -> "stderr";
@@ -77,7 +77,7 @@ final class LogSettings {
         return url.getPath();
       }
     } catch (URISyntaxException e) {
-      // The message below says what is expected.
+      // Reported below.
     }
     throw setting.refuse("a file URL must have the form file:///var/log/mooring.log");
   }

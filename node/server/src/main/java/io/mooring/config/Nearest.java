@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Suggests a known word for one that is mistyped. */
+/** Suggests the closest known word for a mistyped one. */
 public final class Nearest {
 
   /**
-   * Flags that users know from other programs, each with those that do the job here. The keys are
-   * {@linkplain #normalize normalized}.
+   * Maps flags that users know from other tools to their equivalents here. The keys are {@linkplain
+   * #normalize normalized}.
    */
   private static final Map<String, List<String>> OTHER_FLAGS =
       Map.ofEntries(
@@ -32,17 +32,17 @@ public final class Nearest {
   private Nearest() {}
 
   /**
-   * Returns the known word with the fewest differences; null when none is similar. Case and the
-   * separators between words do not count.
+   * Returns the known word with the smallest edit distance, or null if none is similar. Ignores
+   * case and word separators.
    */
   static @Nullable String of(String typed, Collection<String> known) {
     String word = normalize(typed);
     String best = null;
-    // Two differences would make a short word into any other, such as port into cors.
+    // Two edits can turn a short word into an unrelated one, such as "port" into "cors".
     int bestDistance = (word.length() <= 4 ? 1 : Math.max(2, word.length() / 3)) + 1;
     for (String candidate : known) {
       String other = normalize(candidate);
-      // Cheap where the lengths differ too much, so that a word may have any length.
+      // Skip the computation if the lengths differ too much, so that long input stays cheap.
       boolean hopeless = Math.abs(word.length() - other.length()) >= bestDistance;
       int distance = hopeless ? bestDistance : distance(word, other);
       if (distance < bestDistance) {
@@ -53,7 +53,7 @@ public final class Nearest {
     return best;
   }
 
-  /** Returns the flag that is spelled alike, or that other programs call so; null for none. */
+  /** Returns the equivalent of another tool's flag, or else a similarly spelled flag, or null. */
   static @Nullable String flag(String name, Collection<String> known) {
     for (String meant : OTHER_FLAGS.getOrDefault(normalize(name), List.of())) {
       if (known.contains(meant)) {
@@ -63,19 +63,25 @@ public final class Nearest {
     return of(name, known);
   }
 
-  /** Returns the end of an error message with the suggestion; empty when there is none. */
+  /**
+   * Returns a "did you mean" suffix for an error message, or an empty string if there is no
+   * suggestion.
+   */
   public static String hint(String word, Collection<String> known, String prefix) {
     String nearest = of(word, known);
     return nearest == null ? "" : suggest(prefix + nearest);
   }
 
-  /** Returns the {@link #hint} for an unknown {@link #flag}. All names are without dashes. */
+  /**
+   * Like {@link #hint}, but finds the suggestion with {@link #flag}. All names are without leading
+   * dashes.
+   */
   public static String flagHint(String name, Collection<String> known, String prefix) {
     String meant = flag(name, known);
     return meant == null ? "" : suggest(prefix + meant);
   }
 
-  /** Returns the end of an error message that suggests a text. */
+  /** Returns a "did you mean" suffix for an error message. */
   public static String suggest(String meant) {
     return "; did you mean " + meant + "?";
   }
@@ -91,7 +97,10 @@ public final class Nearest {
     return letters.toString();
   }
 
-  /** Returns how many letters must be inserted, removed, replaced or swapped with the next one. */
+  /**
+   * Returns the edit distance, counting insertions, deletions, substitutions and adjacent
+   * transpositions.
+   */
   static int distance(String a, String b) {
     int[] beforeLast = new int[b.length() + 1];
     int[] last = new int[b.length() + 1];

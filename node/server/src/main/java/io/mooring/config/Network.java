@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** A range of IP addresses, such as {@code 10.0.0.0/8}. */
 public record Network(InetAddress address, int prefixBits) {
 
-  /** Parses the notation of CIDR, or one address; null if the text is neither. */
+  /** Parses CIDR notation or a single address. Returns null if the text is neither. */
   public static @Nullable Network parse(String text) {
     String[] parts = text.split("/", 2);
     InetAddress address = NetUtil.createInetAddressFromIpAddressString(parts[0]);

@@ -1,7 +1,7 @@
 /**
- * The settings of a member: the catalogue of flags, the layers that set them (command line,
- * environment, file, default), and {@link io.mooring.config.NodeConfig}, which checks the values.
- * Runs once before the member starts, and never touches the data directory or the network.
+ * Member configuration: the flag catalog, and the layers that set flags (command line, environment,
+ * file, default). Start with {@link io.mooring.config.NodeConfig}, which validates the values. This
+ * code runs once before the member starts, and never touches the data directory or the network.
  *
  * <p>Internal: not a supported API.
  */
