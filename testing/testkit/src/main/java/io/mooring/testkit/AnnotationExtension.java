@@ -12,8 +12,9 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * Stands behind {@link MooringTest}. JUnit makes one instance for a class and all that is nested in
- * it, so each call goes to the {@link MooringExtension} of the nearest annotation.
+ * Implements {@link MooringTest}. JUnit creates one instance for a class and all its nested
+ * classes, so each callback is delegated to the {@link MooringExtension} for the nearest
+ * annotation.
  */
 final class AnnotationExtension
     implements BeforeAllCallback,
@@ -65,7 +66,7 @@ final class AnnotationExtension
               .orElseThrow(
                   () -> new ExtensionConfigurationException("no @MooringTest annotation found")));
     }
-    // A store also finds the values of its parents, so the key must tell the contexts apart.
+    // Store lookups fall back to parent contexts, so the key must be unique to this context.
     ExtensionContext.Store store = context.getStore(NAMESPACE);
     MooringExtension extension = store.get(context.getUniqueId(), MooringExtension.class);
     if (extension == null) {

@@ -18,12 +18,13 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * What a client needs for a cluster with TLS: the CA that has signed the members' certificate, and
- * a client certificate with its key. The files are deleted with the cluster. Immutable.
+ * The files that a client needs to connect to a TLS cluster: the CA that signed the members'
+ * certificate, and a client certificate with its key. The files are deleted along with the cluster.
+ * Immutable.
  */
 public final class ClientCertificates {
 
-  /** A key store demands one, although this one never leaves the heap. */
+  /** The key store API requires a password, although this store never leaves the heap. */
   private static final String STORE_PASSWORD = "mooring";
 
   private final ClientCredentials credentials;
@@ -32,23 +33,23 @@ public final class ClientCertificates {
     this.credentials = credentials;
   }
 
-  /** Returns the PEM file of the CA's certificate. */
+  /** Returns the PEM file that contains the CA certificate. */
   public Path caFile() {
     return Path.of(credentials.caFile());
   }
 
-  /** Returns the PEM file of the client's certificate. */
+  /** Returns the PEM file that contains the client certificate. */
   public Path certificateFile() {
     return Path.of(credentials.certificateFile());
   }
 
-  /** Returns the PEM file of the client's private key: PKCS #8, without a password. */
+  /** Returns the PEM file that contains the client's private key, in unencrypted PKCS #8 format. */
   public Path keyFile() {
     return Path.of(credentials.keyFile());
   }
 
   /**
-   * Returns a new context that trusts the CA alone and presents the client's certificate.
+   * Returns a new context that trusts only this CA and presents the client certificate.
    *
    * @throws IllegalStateException if the cluster is closed
    */

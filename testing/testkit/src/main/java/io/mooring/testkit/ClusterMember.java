@@ -9,9 +9,9 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * One member of a {@link MooringCluster}, and the faults that can hit it. It keeps its name, id,
- * ports and data across restarts. {@link MooringCluster#reset} ends all faults. Threads, waiting
- * and errors are as the cluster describes them.
+ * One member of a {@link MooringCluster}, with methods to inject faults into it. A member keeps its
+ * name, ID, ports and data across restarts. {@link MooringCluster#reset} clears all faults. See
+ * {@link MooringCluster} for the rules on thread safety, blocking and errors.
  */
 public final class ClusterMember {
 
@@ -27,31 +27,31 @@ public final class ClusterMember {
     this.identity = identity;
   }
 
-  /** Returns the name: {@code m0}, {@code m1} and so on. */
+  /** Returns the member's name: {@code m0}, {@code m1} and so on. */
   public String name() {
     return identity.name();
   }
 
-  /** Returns the id, as in the member list and in the header of each response. */
+  /** Returns the member ID, as it appears in the member list and in response headers. */
   public long id() {
     return identity.id();
   }
 
-  /** Returns where the member serves clients. */
+  /** Returns the URL at which the member serves clients. */
   public URI clientUrl() {
     return identity.clientUrl();
   }
 
-  /** Returns where the member serves the other members. */
+  /** Returns the URL at which the member serves its peers. */
   public URI peerUrl() {
     return identity.peerUrl();
   }
 
   /**
-   * Returns where the member answers DNS, over UDP and TCP.
+   * Returns the address at which the member serves DNS, over both UDP and TCP.
    *
    * @throws IllegalStateException unless the cluster was built with {@link
-   *     MooringCluster.Builder#dns} or the flag {@code listen-dns}
+   *     MooringCluster.Builder#dns} or the {@code listen-dns} flag
    */
   public InetSocketAddress dnsAddress() {
     String address = listener("dns");
@@ -64,17 +64,17 @@ public final class ClusterMember {
    * Returns the value for a client's {@code eureka.client.service-url.defaultZone}.
    *
    * @throws IllegalStateException unless the cluster was built with {@link
-   *     MooringCluster.Builder#eureka} or the flag {@code listen-eureka}
+   *     MooringCluster.Builder#eureka} or the {@code listen-eureka} flag
    */
   public URI eurekaUrl() {
     return urlOf("eureka").resolve("/eureka/");
   }
 
   /**
-   * Returns where the member serves Consul's HTTP API.
+   * Returns the URL at which the member serves Consul's HTTP API.
    *
    * @throws IllegalStateException unless the cluster was built with {@link
-   *     MooringCluster.Builder#consul} or the flag {@code listen-consul}
+   *     MooringCluster.Builder#consul} or the {@code listen-consul} flag
    */
   public URI consulUrl() {
     return urlOf("consul");
@@ -94,39 +94,43 @@ public final class ClusterMember {
     return address;
   }
 
-  /** Returns false once the member is killed, stopped or has failed. A paused member is running. */
+  /**
+   * Returns false if the member has been killed or stopped, or has failed. A paused member counts
+   * as running.
+   */
   public boolean isRunning() {
     return handle.isRunning(index);
   }
 
   /**
-   * Ends the member as a crash does: its connections break without notice, and a leader hands
-   * nothing over. Acknowledged writes are kept. No effect on a member that is down.
+   * Simulates a crash: the member's connections break without warning, and a leader does not
+   * transfer its leadership. Acknowledged writes are preserved. Has no effect if the member is
+   * down.
    */
   public void kill() {
     control.kill(index);
   }
 
   /**
-   * Ends the member as SIGTERM does: calls in progress may finish, and a leader hands its
-   * leadership over. No effect on a member that is down.
+   * Stops the member gracefully, as SIGTERM does: calls in progress may finish, and a leader
+   * transfers its leadership. Has no effect if the member is down.
    */
   public void stop() {
     control.stop(index);
   }
 
   /**
-   * Starts the member again, after a {@link #stop} if it is running, and waits until it serves. A
-   * member needs a majority for that. Without one this method returns at once, and the member
-   * serves when the majority is back.
+   * Restarts the member and waits until it serves requests. A running member is first stopped as by
+   * {@link #stop}. Serving requires a quorum; without one, this method returns immediately, and the
+   * member starts serving once the quorum is restored.
    */
   public void restart() {
     control.restart(index);
   }
 
   /**
-   * Freezes the member, as SIGSTOP or a long garbage collection does: its connections stay open,
-   * and nothing is answered.
+   * Freezes the member, as SIGSTOP or a long garbage collection pause would. Its connections stay
+   * open, but it does not respond.
    *
    * @throws IllegalStateException if the member is down
    */
@@ -134,28 +138,29 @@ public final class ClusterMember {
     control.pause(index);
   }
 
-  /** Lets a paused member go on. A former leader believes for a moment that it still leads. */
+  /** Resumes a paused member. A former leader briefly believes that it is still the leader. */
   public void resume() {
     control.resume(index);
   }
 
-  /** Closes the connections of all clients of this member without notice. They may reconnect. */
+  /** Abruptly closes all client connections to this member. Clients may reconnect. */
   public void dropConnections() {
     control.dropConnections(index);
   }
 
   /**
-   * Discards all that the member sends on the client connections that are open now. It still
-   * carries out their requests, and new connections work. A write on such a connection, followed by
-   * {@link #dropConnections}, is a write that took effect and whose response was lost.
+   * Discards everything that the member sends on its currently open client connections. It still
+   * executes their requests, and new connections work normally. To simulate a write that took
+   * effect but whose response was lost, write on such a connection and then call {@link
+   * #dropConnections}.
    */
   public void dropResponses() {
     control.dropResponses(index);
   }
 
   /**
-   * Makes each sync of the member's log take longer, until {@link #restoreDisk}. A write is that
-   * much slower if every majority has such a member.
+   * Adds a delay to every sync of the member's Raft log, until {@link #restoreDisk} is called.
+   * Writes are slowed by this delay if every possible quorum includes such a member.
    *
    * @throws IllegalArgumentException if the delay is negative
    */
@@ -164,23 +169,23 @@ public final class ClusterMember {
   }
 
   /**
-   * Makes the member find its disk full, until {@link #restoreDisk}; nothing is written to the real
-   * disk. If the member belongs to the majority, this waits for the alarm {@code NOSPACE}: all
-   * members then refuse puts and lease grants, and still serve reads and deletes.
+   * Simulates a full disk until {@link #restoreDisk} is called, without filling the real disk. If
+   * the member is part of the majority, this waits for the {@code NOSPACE} alarm. All members then
+   * reject puts and lease grants, but still serve reads and deletes.
    */
   public void fillDisk() {
     control.fillDisk(index);
   }
 
   /**
-   * Ends {@link #slowDisk} and {@link #fillDisk}. If the member belongs to the majority, this waits
-   * until its alarm is cleared.
+   * Undoes {@link #slowDisk} and {@link #fillDisk}. If the member is part of the majority, this
+   * waits until its alarm is cleared.
    */
   public void restoreDisk() {
     control.restoreDisk(index);
   }
 
-  /** Returns this member's lines of {@link MooringCluster#logs}. */
+  /** Returns this member's lines from {@link MooringCluster#logs}. */
   public String logs() {
     return handle.logs(line -> line.source().equals(name()));
   }

@@ -1,7 +1,7 @@
 /**
- * A Mooring cluster inside a test. {@link io.mooring.testkit.MooringCluster} starts one and injects
- * faults; {@link io.mooring.testkit.MooringTest} and {@link io.mooring.testkit.MooringExtension}
- * manage one for a JUnit class.
+ * Runs a Mooring cluster inside a test. Start with {@link io.mooring.testkit.MooringCluster}, which
+ * starts a cluster and injects faults. {@link io.mooring.testkit.MooringTest} and {@link
+ * io.mooring.testkit.MooringExtension} manage a cluster for a JUnit test class.
  */
 @NullMarked
 package io.mooring.testkit;

@@ -10,25 +10,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request and its response. What the owner writes goes straight into the connection's buffer if
- * the client has room for it, and otherwise waits here for its turn.
+ * One HTTP/2 request and its response. Writes go directly to the connection's buffer if flow
+ * control allows, and are otherwise queued here until the stream's turn.
  *
- * <p>The stream closes when both have ended, when either side resets it, or with its connection. A
- * closed stream drops what is written to it.
+ * <p>The stream closes when both the request and the response have ended, when either side resets
+ * it, or when the connection closes. Writes to a closed stream are dropped.
  */
 public final class ServerStream {
   /**
-   * Less does not count as progress, or a client could hold a large reply by taking single bytes.
+   * The minimum that counts as progress. Otherwise a client could pin a large response by reading
+   * one byte at a time.
    */
   private static final int PROGRESS_BYTES = 1 << 20;
 
-  /** Data up to this size does not wait for a turn. */
+  /** Data up to this size may be sent immediately, without waiting for the stream's turn. */
   private static final int OUT_OF_TURN_BYTES = 64 << 10;
 
-  /** With more waiting data the stream is full, however fast its client is. */
+  /**
+   * With more queued data than this, the stream is full regardless of how fast its client reads.
+   */
   private static final int FULL_BYTES = 256 << 10;
 
-  /** Time in which a client may end a request that has been answered already. */
+  /** Time for a client to finish its request after the response has ended. */
   static final long LINGER_SECONDS = 2;
 
   private final ServerConnection connection;
@@ -42,11 +45,12 @@ public final class ServerStream {
   private boolean requestEnded;
 
   /**
-   * The client's updates less the data sent. The initial window, which may change, comes on top.
+   * The client's window updates minus the data sent. The send window is this plus the initial
+   * window, which may change.
    */
   private long sendBalance;
 
-  /** Null while nothing waits, which is the rule. */
+  /** Null while nothing is queued, which is the common case. */
   private @Nullable ArrayDeque<Part> queue;
 
   private long queuedBytes;
@@ -54,32 +58,36 @@ public final class ServerStream {
   private boolean responseEnded;
   private boolean closed;
 
-  /** Runs from the end of the response to that of the request; null if the request ended first. */
+  /**
+   * The timer that runs from the end of the response to the end of the request. Null if the request
+   * ended first.
+   */
   private @Nullable Future<?> lingering;
 
-  /** Receives what the client does with a stream. */
+  /** Receives a stream's events. */
   public interface Listener {
     /**
-     * Takes a piece of the request, and calls {@link #consumed} when it has room for more.
+     * Receives part of the request body. The listener must call {@link #consumed} when it has room
+     * for more.
      *
-     * @param data valid during the call; may be empty
-     * @param last whether the request ends here
+     * @param data valid only during this call; may be empty
+     * @param last whether this ends the request
      */
     void onData(ByteBuf data, boolean last);
 
-    /** Called when all that waited has been sent, so that the stream is not {@link #full}. */
+    /** Called when all queued data has been sent, so the stream is no longer {@link #full}. */
     default void onDrain() {}
 
-    /** Called when the client has reset the stream, has broken a rule, or has left. */
+    /** Called when the client resets the stream, violates the protocol or disconnects. */
     void onReset();
 
-    /** Called when the stream closes, in whatever way. */
+    /** Called when the stream closes, for any reason. */
     default void onClose() {}
   }
 
-  /** Receives what becomes of written data. */
+  /** Receives the progress and outcome of a write. */
   public interface Delivery {
-    /** Called for each MiB that the client has taken. */
+    /** Called for each MiB sent to the client. */
     default void progress() {}
 
     /** Called once, when the stream no longer needs the data. */
@@ -128,7 +136,6 @@ public final class ServerStream {
     this.receiveWindow = new ReceiveWindow(receiveWindowBytes);
   }
 
-  /** The connection that carries this stream. */
   public ServerConnection connection() {
     return connection;
   }
@@ -137,14 +144,16 @@ public final class ServerStream {
     return id;
   }
 
-  // The request
+  // Request
 
-  /** Sets the listener. Without one, the body of the request is dropped. */
+  /** Sets the listener. Without one, the request body is discarded. */
   public void listen(Listener newListener) {
     listener = newListener;
   }
 
-  /** Lets the client send as many more bytes as the listener has finished with. */
+  /**
+   * Reports that the listener has consumed these bytes, which lets the client send that many more.
+   */
   public void consumed(int bytes) {
     if (!closed) {
       unconsumedBytes -= bytes;
@@ -153,7 +162,7 @@ public final class ServerStream {
     }
   }
 
-  /** Lets the client send this many bytes at once from now on, if that is more than before. */
+  /** Enlarges the stream's receive window to this size. Never shrinks it. */
   public void widenWindow(int bytes) {
     if (!closed && bytes > receiveWindowBytes) {
       giveWindow(bytes - receiveWindowBytes);
@@ -161,7 +170,9 @@ public final class ServerStream {
     }
   }
 
-  /** Leaves it to the listener to return bytes to the windows of stream and connection. */
+  /**
+   * Makes the listener responsible for returning these bytes to the stream and connection windows.
+   */
   public void handOver(int bytes) {
     unconsumedBytes -= bytes;
   }
@@ -173,7 +184,10 @@ public final class ServerStream {
     }
   }
 
-  /** Counts a frame against the window; returns what is left of it, negative if it was exceeded. */
+  /**
+   * Charges a frame to the receive window. Returns the remaining window, which is negative if the
+   * frame exceeded it.
+   */
   int takeWindow(int bytes) {
     unconsumedBytes += bytes;
     return receiveWindow.take(bytes);
@@ -196,7 +210,7 @@ public final class ServerStream {
     closeIfEnded();
   }
 
-  // The response
+  // Response
 
   /**
    * Writes headers or trailers.
@@ -216,10 +230,10 @@ public final class ServerStream {
   }
 
   /**
-   * Begins to write data that fits into one frame, if it can leave without waiting.
+   * Starts a single DATA frame, if the data fits in one and can be sent immediately.
    *
-   * @return where the caller must append exactly {@code length} bytes at once; null if it has to
-   *     use {@link #writeData} instead
+   * @return the buffer to which the caller must immediately append exactly {@code length} bytes, or
+   *     null if the caller must use {@link #writeData} instead
    */
   public @Nullable ByteBuf tryWriteData(int length) {
     boolean possible = !closed && length <= FrameWriter.MAX_PAYLOAD_BYTES && maySendNow(length);
@@ -227,10 +241,10 @@ public final class ServerStream {
   }
 
   /**
-   * Writes data of any size; large data takes turns with the other streams of the connection.
+   * Writes data of any size. Large data is interleaved with the connection's other streams.
    *
-   * @param chunks belong to the stream until the delivery is done
-   * @param last whether they end the response
+   * @param chunks owned by the stream until {@link Delivery#done} is called
+   * @param last whether this ends the response
    */
   public void writeData(List<ByteBuffer> chunks, boolean last, Delivery delivery) {
     if (closed) {
@@ -253,7 +267,7 @@ public final class ServerStream {
     return queue == null && bytes <= room(OUT_OF_TURN_BYTES) && connection.writable();
   }
 
-  /** Whether the owner should wait for {@link Listener#onDrain} before it writes more. */
+  /** Returns whether the owner should wait for {@link Listener#onDrain} before writing more. */
   public boolean full() {
     return waits() && (queuedBytes > room(FULL_BYTES) || !connection.writable());
   }
@@ -262,7 +276,7 @@ public final class ServerStream {
     return queue != null;
   }
 
-  /** Whether the response has begun. */
+  /** Returns whether the response has begun. */
   public boolean answered() {
     return answered;
   }
@@ -275,7 +289,7 @@ public final class ServerStream {
     queue.add(part);
   }
 
-  /** Takes the client's update of the window, and returns the new size. */
+  /** Applies a window update from the client, and returns the new send window. */
   long extendSendWindow(int bytes) {
     sendBalance += bytes;
     if (queue != null) {
@@ -288,13 +302,13 @@ public final class ServerStream {
     return connection.initialSendWindow() + sendBalance;
   }
 
-  /** Returns how many bytes both windows have room for, up to a limit. */
+  /** Returns how many bytes both the stream and connection windows allow, up to {@code limit}. */
   private int room(int limit) {
     long window = Math.min(sendWindow(), connection.sendWindow());
     return (int) Math.max(0, Math.min(window, limit));
   }
 
-  /** Sends the next frame that waits, and asks for another turn if there are more. */
+  /** Sends the next queued frame, and requests another turn if more remain. */
   void takeTurn() {
     ArrayDeque<Part> waiting = Check.present(queue, "a turn without anything to send");
     if (waiting.getFirst() instanceof Data data) {
@@ -355,12 +369,13 @@ public final class ServerStream {
     }
   }
 
-  // The end
+  // Closing
 
   /**
-   * The stream stays open for the rest of the request: some clients and proxies drop a response
-   * that is immediately followed by a reset. A Go client, however, never ends a request that was
-   * answered while it was sending, so the reset comes a little later.
+   * Ends the response, but keeps the stream open for the rest of the request, because some clients
+   * and proxies drop a response that is immediately followed by a reset. A Go client never finishes
+   * a request if the response arrives while it is still sending, so we reset the stream after a
+   * short delay.
    */
   private void endResponse() {
     responseEnded = true;
@@ -381,7 +396,7 @@ public final class ServerStream {
     }
   }
 
-  /** Closes the stream at once with one of HTTP/2's error codes. */
+  /** Immediately resets the stream with an HTTP/2 error code. */
   public void reset(long errorCode) {
     if (!closed) {
       connection.controlFrame().reset(id, errorCode);
@@ -389,7 +404,7 @@ public final class ServerStream {
     }
   }
 
-  /** Closes the stream for a reason that the listener does not know yet. */
+  /** Closes the stream and notifies the listener, for closes that the listener did not initiate. */
   void abort() {
     if (!closed) {
       close();

@@ -26,7 +26,7 @@ import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.bouncycastle.crypto.ec.CustomNamedCurves;
 import org.jspecify.annotations.Nullable;
 
-/** The keys and signatures that Go accepts in certificates. */
+/** The key and signature algorithms that Go accepts in certificates. */
 final class Algorithms {
 
   static final String KEYS = "RSA (1024 bits or more), P-256, P-384, P-521 or Ed25519";
@@ -42,7 +42,7 @@ final class Algorithms {
           SECObjectIdentifiers.secp384r1,
           SECObjectIdentifiers.secp521r1);
 
-  /** The signatures of PKCS #1 v1.5, with their digests. */
+  /** Maps each PKCS #1 v1.5 signature algorithm to its digest. */
   private static final Map<ASN1ObjectIdentifier, ASN1ObjectIdentifier> RSA_DIGESTS =
       Map.of(
           PKCSObjectIdentifiers.sha256WithRSAEncryption, NISTObjectIdentifiers.id_sha256,
@@ -55,13 +55,13 @@ final class Algorithms {
           X9ObjectIdentifiers.ecdsa_with_SHA384,
           X9ObjectIdentifiers.ecdsa_with_SHA512);
 
-  /** The digests of RSASSA-PSS, with the one length of salt that is accepted for each. */
+  /** Maps each RSASSA-PSS digest to the only salt length accepted for it. */
   private static final Map<String, Integer> SALT_BYTES =
       Map.of("SHA-256", 32, "SHA-384", 48, "SHA-512", 64);
 
   private Algorithms() {}
 
-  /** The public key of a certificate. */
+  /** A certificate's public key. */
   static final class Key {
     final byte[] encoded;
 
@@ -69,7 +69,7 @@ final class Algorithms {
     final boolean isAccepted;
 
     /**
-     * Reads a key.
+     * Parses a key.
      *
      * @throws IllegalArgumentException if it is malformed
      */
@@ -121,7 +121,9 @@ final class Algorithms {
         && CustomNamedCurves.getByOIDLazy(curve).getCurve().decodePoint(point).isValid();
   }
 
-  /** Returns whether a certificate is signed with an accepted algorithm, by whichever key. */
+  /**
+   * Returns whether a certificate's signature algorithm is accepted. Does not verify the signature.
+   */
   static boolean hasAcceptedSignature(ParsedCertificate certificate) {
     try {
       Der algorithm = new Der(certificate.signatureAlgorithm);
@@ -164,7 +166,10 @@ final class Algorithms {
     }
   }
 
-  /** The JDK also accepts an RSA signature whose digest lacks the parameter NULL. */
+  /**
+   * Verifies an RSA signature strictly. The JDK also accepts one whose digest algorithm omits the
+   * NULL parameter.
+   */
   private static boolean hasRegularDigest(
       X509Certificate issuer, X509Certificate certificate, ASN1ObjectIdentifier digest)
       throws GeneralSecurityException, IOException {
@@ -176,7 +181,10 @@ final class Algorithms {
     return rsa.verify(certificate.getSignature());
   }
 
-  /** How strictly the encoding of an ECDSA signature is checked depends on the provider. */
+  /**
+   * Checks that an ECDSA signature is a DER pair of positive integers. Providers differ in how
+   * strictly they check this.
+   */
   private static boolean isPairOfNumbers(Der signature) {
     List<Der> numbers = signature.next(Der.SEQUENCE).all(Der.INTEGER);
     return !signature.hasNext()

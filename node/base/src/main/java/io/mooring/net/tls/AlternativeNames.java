@@ -7,8 +7,8 @@ import java.util.List;
 import org.bouncycastle.asn1.x509.GeneralName;
 
 /**
- * Names of the four kinds that count: the alternative names of a certificate, or the bases of its
- * name constraints.
+ * A certificate's subject alternative names, or the bases of its name constraints, grouped into the
+ * four supported types.
  */
 final class AlternativeNames {
 
@@ -18,7 +18,7 @@ final class AlternativeNames {
   final List<byte[]> addresses = new ArrayList<>();
 
   /**
-   * Reads the value of the extension.
+   * Parses the extension value.
    *
    * @throws IllegalArgumentException if it is malformed
    */
@@ -34,7 +34,7 @@ final class AlternativeNames {
     return names;
   }
 
-  /** Adds a name. Returns false for one of another kind. */
+  /** Adds a name, or returns false if its type is unsupported. */
   boolean add(Der name) {
     return switch (name.tag() - Der.PRIMITIVE) {
       case GeneralName.dNSName -> domains.add(name.asAscii());

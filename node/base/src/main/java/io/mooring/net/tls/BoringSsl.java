@@ -14,7 +14,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Where Netty's BoringSSL differs from the JDK's TLS, whose handshakes cost several times more. */
+/**
+ * Handles the differences between Netty's BoringSSL and the JDK's TLS, whose handshakes are several
+ * times more expensive.
+ */
 final class BoringSsl {
 
   private static final int DIGITAL_SIGNATURE = 0;
@@ -25,7 +28,10 @@ final class BoringSsl {
 
   private BoringSsl() {}
 
-  /** Returns why a listener must use the JDK; null if it need not. May load the library. */
+  /**
+   * Returns why a listener must use the JDK provider, or null if it can use BoringSSL. May load the
+   * native library.
+   */
   static @Nullable String obstacle(TlsConfig config, CertifiedKey key) {
     Protocols protocols = config.protocols();
     if (protocols.provider() == TlsProvider.JDK) {
@@ -39,7 +45,7 @@ final class BoringSsl {
       return "cipher-suites includes a weak suite, or no TLS 1.2 suite";
     }
     if (OperatingSystem.hasMusl()) {
-      return "BoringSSL requires glibc"; // with a shim such as gcompat, loading it may crash
+      return "BoringSSL requires glibc"; // may crash under a shim such as gcompat
     }
     if (!OpenSsl.isAvailable()) {
       return "BoringSSL failed to load: " + rootCause(OpenSsl.unavailabilityCause());
@@ -55,7 +61,7 @@ final class BoringSsl {
 
   /**
    * BoringSSL signs on the event loop, while the JDK uses the handshake pool. Larger keys take
-   * milliseconds per signature, so a burst of new clients would stall those that are connected.
+   * milliseconds per signature, so a burst of new clients would stall the existing ones.
    */
   private static boolean signsQuickly(PublicKey key) {
     return (key instanceof ECPublicKey ec && ec.getParams().getOrder().bitLength() <= 256)
@@ -86,7 +92,9 @@ final class BoringSsl {
         || String.valueOf(failure.getMessage()).contains("java.library.path");
   }
 
-  /** Returns an error of BoringSSL as the JDK words it, and any other text unchanged. */
+  /**
+   * Translates a BoringSSL error message to the JDK's wording. Returns other messages unchanged.
+   */
   static String translate(String message) {
     Matcher error = ERROR.matcher(message);
     if (!error.find()) {

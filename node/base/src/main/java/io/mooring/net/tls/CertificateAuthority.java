@@ -37,28 +37,28 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes certificates. All keys are ECDSA keys on the curve P-256, with which handshakes are fast.
+ * Issues certificates. All keys are ECDSA P-256, which makes handshakes fast.
  *
- * @param key the key that signs, with the certificate that others must trust
+ * @param key the signing key, with the certificate that other parties must trust
  */
 public record CertificateAuthority(CertifiedKey key) {
 
-  /** Clocks of other machines may be behind this one. */
+  /** Certificates are backdated by this much, because other machines' clocks may be behind. */
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(10);
 
   private static final int SERIAL_NUMBER_BITS = 127;
 
   /** What a certificate can be used for. */
   public enum Use {
-    /** Proves a server to its clients. */
+    /** Authenticates a server to its clients. */
     SERVER(false, KeyPurposeId.id_kp_serverAuth),
-    /** Proves a client. */
+    /** Authenticates a client. */
     CLIENT(false, KeyPurposeId.id_kp_clientAuth),
-    /** Proves a member to the others, to which it is both. */
+    /** Authenticates a member to its peers, as both server and client. */
     PEER(false, KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth),
     /** Signs other certificates. */
     AUTHORITY(true),
-    /** Proves a server to clients that trust exactly this certificate. */
+    /** Authenticates a server to clients that trust this exact certificate. */
     SELF_SIGNED(true, KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth);
 
     private final boolean signs;
@@ -71,32 +71,32 @@ public record CertificateAuthority(CertifiedKey key) {
   }
 
   /**
-   * Creates a new authority.
+   * Creates a new CA.
    *
-   * @param now begin of its validity
+   * @param now the start of the validity period
    */
   public static CertificateAuthority create(String name, Instant now, Duration validity) {
     return new CertificateAuthority(make(null, name, List.of(), Use.AUTHORITY, now, validity));
   }
 
-  /** Makes a certificate that is signed by its own key. */
+  /** Creates a key with a self-signed certificate. */
   static CertifiedKey selfSigned(String name, List<String> hosts, Instant now, Duration validity) {
     return make(null, name, hosts, Use.SELF_SIGNED, now, validity);
   }
 
   /**
-   * Makes a key with a certificate that this authority signs.
+   * Creates a key with a certificate signed by this CA.
    *
-   * @param name common name; of a client, its user
-   * @param hosts names and IP addresses of a server
-   * @param now begin of its validity
+   * @param name the common name, which for a client is its user name
+   * @param hosts a server's host names and IP addresses
+   * @param now the start of the validity period
    */
   public CertifiedKey issue(
       String name, List<String> hosts, Use use, Instant now, Duration validity) {
     return make(key, name, hosts, use, now, validity);
   }
 
-  /** Returns whether this CA has signed a certificate. */
+  /** Returns whether this CA signed the certificate. */
   public boolean hasSigned(X509Certificate certificate) {
     try {
       certificate.verify(key.certificate().getPublicKey());
@@ -107,10 +107,10 @@ public record CertificateAuthority(CertifiedKey key) {
   }
 
   /**
-   * Signs a certificate again, with the same key, names and uses.
+   * Reissues a certificate with the same key, names and usages.
    *
-   * @param certificate one that this CA has signed, or its own
-   * @param now begin of the new validity
+   * @param certificate a certificate signed by this CA, or the CA's own
+   * @param now the start of the new validity period
    */
   public X509Certificate renew(X509Certificate certificate, Instant now, Duration validity) {
     try {
@@ -205,7 +205,10 @@ public record CertificateAuthority(CertifiedKey key) {
     return new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host);
   }
 
-  /** Returns the name byte for byte, since the issuer of a certificate must be equal to it. */
+  /**
+   * Returns the subject in its exact encoding, because the issuer field of an issued certificate
+   * must match it byte for byte.
+   */
   private static X500Name subjectOf(X509Certificate certificate) {
     return X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
   }

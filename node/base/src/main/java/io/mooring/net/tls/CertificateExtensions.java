@@ -9,8 +9,8 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The extensions of a certificate. Those that Go knows must be well-formed, even if they decide
- * nothing. The fields do not change after {@link #read}.
+ * A certificate's parsed extensions. Any extension that Go recognizes must be well-formed, even if
+ * it does not affect verification. The fields do not change after {@link #read}.
  */
 final class CertificateExtensions {
 
@@ -18,7 +18,7 @@ final class CertificateExtensions {
   private static final int DECIPHER_ONLY = 0x80;
   private static final int URI = Der.PRIMITIVE + GeneralName.uniformResourceIdentifier;
 
-  /** The extended key usages. None means any. */
+  /** The extended key usages. Empty means that any usage is allowed. */
   final Set<String> purposes = new HashSet<>();
 
   final Policies policies = new Policies();
@@ -29,13 +29,13 @@ final class CertificateExtensions {
   boolean maySignCertificates = true;
   long maxIntermediates = Long.MAX_VALUE;
 
-  /** Names a critical extension whose meaning is not checked; null if there is none. */
+  /** Describes a critical extension that is not enforced, or null if there is none. */
   @Nullable String unhandled;
 
   /**
-   * Reads the list of extensions.
+   * Parses the list of extensions.
    *
-   * @throws IllegalArgumentException if one is malformed
+   * @throws IllegalArgumentException if any is malformed
    */
   void read(Der list) {
     Set<ASN1ObjectIdentifier> seen = new HashSet<>();
@@ -96,7 +96,7 @@ final class CertificateExtensions {
     }
   }
 
-  /** A key usage without any of the nine known bits restricts nothing. */
+  /** A key usage with none of the nine known bits set imposes no restriction. */
   private void readKeyUsage(byte[] bits) {
     int first = bits.length > 0 ? bits[0] : 0;
     boolean restricts = first != 0 || (bits.length > 1 && (bits[1] & DECIPHER_ONLY) != 0);

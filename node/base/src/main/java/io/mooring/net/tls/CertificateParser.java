@@ -4,8 +4,8 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 
 /**
- * The parser of certificates: that of the process, since handshakes use no other. The server puts a
- * more tolerant one there; a member inside another program takes what it finds.
+ * Provides the JVM's default certificate parser, since that is the one that handshakes use. The
+ * standalone server installs a more lenient parser; an embedded member uses whichever is installed.
  */
 public final class CertificateParser {
 
@@ -14,8 +14,8 @@ public final class CertificateParser {
   private CertificateParser() {}
 
   /**
-   * Sets what runs before each file is parsed. Changing the security providers takes long enough
-   * that a start without TLS should not do it.
+   * Sets a hook that runs before each file is parsed. Changing the security providers is slow, so
+   * this avoids it when a member starts without TLS.
    */
   public static void prepareWith(Runnable step) {
     preparation = step;

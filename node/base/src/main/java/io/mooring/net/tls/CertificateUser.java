@@ -11,8 +11,8 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The user that a client's certificate stands for: its common name. It is read once for each
- * connection, and kept with it, because requests need it far more often.
+ * The user identified by the common name in a client certificate. It is read once per connection
+ * and cached on the channel, because every request may need it.
  */
 public final class CertificateUser {
 
@@ -20,7 +20,7 @@ public final class CertificateUser {
 
   private CertificateUser() {}
 
-  /** Reads the certificate of a new connection. Called on its event loop. */
+  /** Reads and caches the user for a new connection. Called on the connection's event loop. */
   static void find(HttpConnection connection) {
     Channel channel = NettyChannel.of(connection);
     if (channel != null) {
@@ -40,10 +40,10 @@ public final class CertificateUser {
   }
 
   /**
-   * Returns the user of a connection.
+   * Returns a connection's user.
    *
-   * @return null if clients do not log in by certificates, or the certificate has no common name or
-   *     several
+   * @return null if client certificate authentication is disabled, or the certificate does not have
+   *     exactly one common name
    */
   public static @Nullable String of(HttpConnection connection) {
     Channel channel = NettyChannel.of(connection);

@@ -22,14 +22,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A private key, and the certificate that proves it.
+ * A private key and its certificate chain.
  *
- * @param chain the certificate itself first, then those of the authorities between it and a trusted
- *     one
+ * @param chain the leaf certificate, followed by any intermediate CA certificates
  */
 public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
 
-  /** The algorithm that signs with each kind of key. */
+  /** The signature algorithm for each key type. */
   private static final Map<String, String> SIGNATURES =
       Map.of(
           "RSA", "SHA256withRSA",
@@ -40,8 +39,8 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
   /**
    * Parses a certificate and its key.
    *
-   * @param contents the contents of the files
-   * @throws TlsException if they are malformed, of an unsupported type, or do not belong together
+   * @param contents the file contents
+   * @throws TlsException if they are malformed, have an unsupported type, or do not match
    */
   static CertifiedKey parse(KeyFiles files, Map<PemFile, String> contents) {
     PemFile certificateFile = files.certificate();
@@ -56,7 +55,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
     return pair;
   }
 
-  /** Returns why a certificate is not valid at a time; null if it is. */
+  /** Returns why a certificate is not valid at the given time, or null if it is valid. */
   static @Nullable String invalidity(X509Certificate certificate, Instant now) {
     Instant begin = certificate.getNotBefore().toInstant();
     Instant end = certificate.getNotAfter().toInstant();
@@ -67,9 +66,9 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
   }
 
   /**
-   * Refuses a certificate that is not valid at a time.
+   * Throws if the certificate is not valid at the given time.
    *
-   * @param file named in the exception
+   * @param file the file to name in the exception
    */
   void checkValid(PemFile file, Instant now) {
     String invalid = invalidity(certificate(), now);
@@ -81,7 +80,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
   /**
    * Reads a certificate and its key from files. Blocks.
    *
-   * @throws TlsException if they are not there, or cannot be used now
+   * @throws TlsException if they are missing or not currently usable
    */
   public static CertifiedKey read(Path certificateFile, Path keyFile, Instant now) {
     PemFile certificate = new PemFile("certificate", certificateFile);
@@ -95,7 +94,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
   }
 
   /**
-   * Reads the first certificate of a file, whether it is valid or not. Blocks.
+   * Reads the first certificate in a file, without checking its validity. Blocks.
    *
    * @throws TlsException if there is none
    */
@@ -104,12 +103,12 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
     return file.certificates(Map.of(file, file.read())).get(0);
   }
 
-  /** The certificate of the key. */
+  /** Returns the leaf certificate. */
   public X509Certificate certificate() {
     return chain.get(0);
   }
 
-  /** Returns whether the certificate is for this key: it must verify what the key signs. */
+  /** Returns whether the certificate matches the private key, by verifying a test signature. */
   private boolean fits() {
     String algorithm = SIGNATURES.get(key.getAlgorithm());
     if (algorithm == null) {
@@ -130,9 +129,9 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
   }
 
   /**
-   * Writes certificate and key as new files that only their owner can read.
+   * Writes the certificate and key to new files that only their owner can read.
    *
-   * @throws IOException also if one of the files exists
+   * @throws IOException if writing fails, or either file already exists
    */
   public void write(Path certificateFile, Path keyFile) throws IOException {
     StringBuilder certificates = new StringBuilder();
@@ -143,7 +142,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
     write(certificateFile, certificates.toString());
   }
 
-  /** Returns a certificate as the text of a PEM file. */
+  /** Encodes a certificate as PEM. */
   public static String pem(X509Certificate certificate) {
     try {
       return pem("CERTIFICATE", certificate.getEncoded());
@@ -166,7 +165,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
     }
   }
 
-  /** Returns a block of a PEM file, such as {@code BEGIN PUBLIC KEY}. */
+  /** Encodes a PEM block of the given type, such as {@code PUBLIC KEY}. */
   public static String pem(String type, byte[] der) {
     String text = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
     return "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n";

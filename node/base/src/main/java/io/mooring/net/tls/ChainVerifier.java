@@ -12,19 +12,19 @@ import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies one certificate: finds a path from it to a trusted CA, by the rules of Go, with which
- * the certificates of etcd's users were made and tested.
+ * Verifies one certificate by building a path from it to a trusted CA. It follows Go's rules,
+ * because etcd users' certificates were created and tested with Go.
  *
- * <p>The JDK's validator cannot be configured that way. It demands more of a leaf (key usage,
- * Netscape's type, names that are not empty), and less of a CA: it ignores the extended key usage
- * of all, and the validity, path length and name constraints of a trusted one.
+ * <p>The JDK's validator cannot be configured to match. It is stricter about the leaf (key usage,
+ * Netscape certificate type, non-empty names) and more lenient about CAs: it ignores the extended
+ * key usage of every CA, and the validity, path length and name constraints of a trusted CA.
  *
- * <p>It must accept nothing that Go refuses. {@code GoVerdictsTest} compares the two, and {@code
- * JdkVerdictsTest} compares it with the JDK.
+ * <p>This class must never accept a certificate that Go rejects. {@code GoVerdictsTest} compares it
+ * with Go, and {@code JdkVerdictsTest} with the JDK.
  */
 final class ChainVerifier {
 
-  /** What the other party is in the handshake. */
+  /** The remote party's role in the handshake. */
   enum Role {
     CLIENT(KeyPurposeId.id_kp_clientAuth, "clientAuth"),
     SERVER(KeyPurposeId.id_kp_serverAuth, "serverAuth");
@@ -52,19 +52,19 @@ final class ChainVerifier {
 
   private final List<ParsedCertificate> intermediates = new ArrayList<>();
 
-  /** From the leaf up to the candidate that is being tried. */
+  /** The current path, from the leaf up to the candidate issuer being tried. */
   private final List<ParsedCertificate> path = new ArrayList<>();
 
   private int candidates;
   private boolean found;
 
-  /** Why the first path that led anywhere was refused. */
+  /** The first reason for which a candidate path was rejected. */
   private @Nullable CertificateException refusal;
 
   /**
-   * Prepares the verification.
+   * Prepares a verification.
    *
-   * @param presented the certificate, and then any others in any order
+   * @param presented the leaf certificate, followed by any others in any order
    */
   ChainVerifier(
       List<X509Certificate> trusted, List<X509Certificate> presented, Role role, Instant now) {
@@ -77,7 +77,7 @@ final class ChainVerifier {
   /**
    * Verifies the certificate.
    *
-   * @throws CertificateException says why it is refused
+   * @throws CertificateException with the reason, if it is rejected
    */
   void verify() throws CertificateException {
     for (X509Certificate each : new LinkedHashSet<>(presented)) {
@@ -111,8 +111,8 @@ final class ChainVerifier {
   }
 
   /**
-   * Tries each issuer of the last certificate of the path. It goes on after a success, since Go may
-   * try them in another order, and reach its limit first.
+   * Tries each possible issuer of the path's last certificate. The search continues after a
+   * success, because Go may try the candidates in a different order and reach its limit first.
    */
   private void extend() {
     ParsedCertificate last = path.get(path.size() - 1);
@@ -140,7 +140,7 @@ final class ChainVerifier {
       remember(last.refuse("is signed with " + last.x509.getSigAlgName() + "; use SHA-256"));
       return;
     }
-    // Once a path is found, the others only have to be counted.
+    // Once a path is found, the remaining candidates only need to be counted.
     if (!found && !Algorithms.hasSigned(issuer.x509, last.x509)) {
       return;
     }
@@ -153,7 +153,7 @@ final class ChainVerifier {
     path.remove(path.size() - 1);
   }
 
-  /** Checks a path of valid signatures that ends at a trusted certificate. */
+  /** Checks a path that has valid signatures and ends at a trusted certificate. */
   private void checkPath() {
     try {
       for (int i = 1; i < path.size(); i++) {
@@ -169,7 +169,7 @@ final class ChainVerifier {
     }
   }
 
-  /** Checks what applies to each certificate of a path. */
+  /** Performs the checks that apply to every certificate in a path. */
   private void checkUsable(ParsedCertificate certificate) throws CertificateException {
     String invalid = CertifiedKey.invalidity(certificate.x509, now);
     if (invalid != null) {
@@ -217,7 +217,10 @@ final class ChainVerifier {
     refusal = refusal == null ? reason : refusal;
   }
 
-  /** Returns the refusal of a certificate, whose names are the text of a stranger. */
+  /**
+   * Creates the exception for a rejected certificate. Replaces control characters, because the
+   * certificate's names are untrusted input.
+   */
   static CertificateException refuse(X509Certificate certificate, String rule) {
     String text = "certificate \"" + certificate.getSubjectX500Principal() + "\" " + rule;
     return new CertificateException(text.replaceAll("\\p{Cc}+", " "));

@@ -14,13 +14,15 @@ import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** TLS of a command that calls a member. It reads and accepts the same files as a member does. */
+/**
+ * TLS settings for a CLI command that calls a member. It accepts the same files as a member does.
+ */
 public final class ClientTls {
 
-  /** No certificate, and the CAs that the JVM trusts. */
+  /** No client certificate, and the JVM's default trust store. */
   public static final ClientTls DEFAULT = new ClientTls(null, null, true, Instant::now);
 
-  /** The option that accepts any certificate of the server, with the value {@code true}. */
+  /** The option that disables verification of the server's certificate when set to {@code true}. */
   public static final String SKIP_VERIFY = "insecure-skip-tls-verify";
 
   private final @Nullable CertifiedKey key;
@@ -40,11 +42,11 @@ public final class ClientTls {
   }
 
   /**
-   * Reads the files that the options of etcdctl name. Blocks.
+   * Reads the files named by etcdctl-style options. Blocks.
    *
-   * @param options {@code cacert}, {@code cert}, {@code key} and {@link #SKIP_VERIFY} count
-   * @param clock the time, by which certificates are valid
-   * @throws TlsException names the option of a file that cannot be used
+   * @param options only {@code cacert}, {@code cert}, {@code key} and {@link #SKIP_VERIFY} are used
+   * @param clock the clock for checking certificate validity
+   * @throws TlsException if a file is unusable; it names the option
    */
   public static ClientTls read(Map<String, String> options, Supplier<Instant> clock) {
     CertifiedKey key = key(file(options, "cert"), file(options, "key"));
@@ -80,22 +82,22 @@ public final class ClientTls {
     return null;
   }
 
-  /** Whether the certificate of the server is checked. */
+  /** Returns whether the server's certificate is verified. */
   public boolean verifies() {
     return verifies;
   }
 
-  /** Returns the user that this client's certificate stands for; null if there is none. */
+  /** Returns the user identified by this client's certificate, or null if there is none. */
   public @Nullable String certificateUser() {
     return key == null ? null : SubjectNames.commonName(key.certificate());
   }
 
-  /** Returns the context for connections with the client library. */
+  /** Returns an SSL context for the client library. */
   public SSLContext context() {
     return context(key == null ? null : new ReloadableKeyManager(key));
   }
 
-  /** Returns a factory for connections with the JDK alone. */
+  /** Returns a socket factory for plain JDK connections. */
   public SSLSocketFactory sockets() {
     return context().getSocketFactory();
   }
@@ -113,12 +115,14 @@ public final class ClientTls {
     }
   }
 
-  /** The certificate of this client; null without one. */
+  /** Returns this client's key and certificate, or null if it has none. */
   @Nullable CertifiedKey key() {
     return key;
   }
 
-  /** Returns why the certificate of this client is not valid at present; null if it is. */
+  /**
+   * Returns why this client's certificate is not currently valid, or null if it is valid or absent.
+   */
   @Nullable String invalidity() {
     return key == null ? null : CertifiedKey.invalidity(key.certificate(), clock.get());
   }

@@ -10,11 +10,11 @@ import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One element of DER, with a cursor over the elements in it. Its methods throw {@link
- * IllegalArgumentException} for what is malformed.
+ * A DER element, with a cursor over its children. Methods throw {@link IllegalArgumentException} on
+ * malformed input.
  *
- * <p>The parsers of the JDK and of Bouncy Castle also take BER, and the first hides an extension
- * that it cannot read. So neither can tell what Go would see in a certificate.
+ * <p>The JDK and Bouncy Castle parsers also accept BER, and the JDK hides extensions that it cannot
+ * parse, so neither can tell us what Go would see in a certificate.
  */
 final class Der {
 
@@ -26,10 +26,10 @@ final class Der {
   static final int SEQUENCE = 0x30;
   static final int SET = 0x31;
 
-  /** Plus {@code n}, the tag {@code [n]} of a simple value. */
+  /** Add {@code n} to get the context-specific tag {@code [n]} for a primitive value. */
   static final int PRIMITIVE = 0x80;
 
-  /** Plus {@code n}, the tag {@code [n]} of an element that holds others. */
+  /** Add {@code n} to get the context-specific tag {@code [n]} for a constructed value. */
   static final int CONSTRUCTED = 0xa0;
 
   private static final int LONG_TAG = 0x1f;
@@ -42,7 +42,7 @@ final class Der {
   private final int end;
   private int position;
 
-  /** Creates a cursor over the elements of an encoding. */
+  /** Creates a cursor over the top-level elements of an encoding. */
   Der(byte[] bytes) {
     this(bytes, 0, 0, bytes.length);
   }
@@ -93,12 +93,14 @@ final class Der {
     return element;
   }
 
-  /** Returns the next element if it has a tag, and otherwise stays before it. */
+  /**
+   * Returns the next element if it has the expected tag. Otherwise, returns null without advancing.
+   */
   @Nullable Der optional(int expectedTag) {
     return hasNext() && (bytes[position] & 0xff) == expectedTag ? next() : null;
   }
 
-  /** Returns the remaining elements, which must all have a tag. */
+  /** Returns the remaining elements, which must all have the expected tag. */
   List<Der> all(int expectedTag) {
     List<Der> elements = new ArrayList<>();
     while (hasNext()) {
@@ -107,7 +109,7 @@ final class Der {
     return elements;
   }
 
-  /** Reads a boolean that is left out when it is false. */
+  /** Reads an optional boolean that defaults to false. */
   boolean nextFlag() {
     Der flag = optional(BOOLEAN);
     if (flag == null) {
@@ -118,7 +120,7 @@ final class Der {
     return value != 0;
   }
 
-  /** Reads an identifier whose numbers have at most 31 bits, as Go demands of all but policies. */
+  /** Reads an OID whose components fit in 31 bits, as Go requires for every OID except policies. */
   ASN1ObjectIdentifier nextId() {
     ASN1ObjectIdentifier id = next(OID).asId();
     for (String number : id.getId().split("\\.", -1)) {
@@ -148,7 +150,7 @@ final class Der {
     return number.longValue();
   }
 
-  /** Returns the bytes of a string of bits. The first bit is the highest. */
+  /** Returns the bytes of a BIT STRING, most significant bit first. */
   byte[] asBits() {
     int unused = nextByte();
     require(
@@ -157,13 +159,13 @@ final class Der {
     return Arrays.copyOfRange(bytes, position, end);
   }
 
-  /** Returns a string of bits that fills whole bytes. */
+  /** Returns the bytes of a BIT STRING that must be byte-aligned. */
   byte[] asBytes() {
     require(end > start && bytes[start] == 0, "a bit string is not byte-aligned");
     return asBits();
   }
 
-  /** Returns one character for each byte. */
+  /** Decodes the content with one character per byte. */
   String asLatin1() {
     return new String(bytes, start, end - start, ISO_8859_1);
   }

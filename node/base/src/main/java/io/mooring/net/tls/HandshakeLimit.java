@@ -15,20 +15,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the TLS handshakes that are in progress on some listeners of a member, and logs why some
- * fail. Any thread.
+ * Limits the concurrent TLS handshakes on a group of a member's listeners, and logs handshake
+ * failures. Thread-safe.
  *
- * <p>A handshake takes a few milliseconds of computing. If thousands of clients connect at once and
- * all of them are served at the same time, none finishes within its ten seconds, all try again, and
- * it never ends. So only as many are admitted as can finish, and further connections are closed at
- * once. One that has been admitted for long, though, waits for its client; it makes room for a new
- * one, so that clients which never finish cannot keep others out.
+ * <p>A handshake takes a few milliseconds of CPU time. If thousands of clients connect at once and
+ * all are served concurrently, none finishes within the ten-second timeout, they all retry, and the
+ * overload never ends. We therefore admit only as many as can finish, and close additional
+ * connections immediately. However, a handshake that has been pending for a long time must be
+ * waiting for its client. It is evicted to make room for a new one, so that clients that never
+ * finish cannot lock out others.
  */
 public final class HandshakeLimit {
 
   private static final Logger LOG = LoggerFactory.getLogger(HandshakeLimit.class);
 
-  /** All that were admitted at the same time have finished by then. */
+  /** Long enough for a full set of concurrently admitted handshakes to finish. */
   private static final long STALLED_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final int limit;
@@ -42,25 +43,28 @@ public final class HandshakeLimit {
   /**
    * Creates a limit.
    *
-   * @param limit handshakes that may be in progress, at least 1
-   * @param stalledNs time after which a handshake must be waiting for its client
+   * @param limit the maximum number of concurrent handshakes, at least 1
+   * @param stalledNs the time after which a handshake is assumed to be waiting for its client
    */
   HandshakeLimit(int limit, long stalledNs) {
     this.limit = limit;
     this.stalledNs = stalledNs;
   }
 
-  /** Returns a limit for the processors of a member. */
+  /** Returns a limit scaled to the member's processor count. */
   public static HandshakeLimit ofProcessors(Resources resources) {
     return new HandshakeLimit(Limits.HANDSHAKES_PER_PROCESSOR * resources.processors(), STALLED_NS);
   }
 
-  /** Handshakes in progress. */
+  /** Returns the number of handshakes in progress. */
   int unfinished() {
     return count.get();
   }
 
-  /** Admits or closes a new connection that begins with a handshake. Called on its event loop. */
+  /**
+   * Admits or closes a new connection that is starting its handshake. Called on the connection's
+   * event loop.
+   */
   public void started(Channel connection, SslHandler tls) {
     long nowNs = System.nanoTime();
     if (count.get() >= limit && !closeStalled(nowNs)) {
@@ -82,7 +86,7 @@ public final class HandshakeLimit {
             });
   }
 
-  /** Closes the oldest handshake if it waits for its client. */
+  /** Closes the oldest handshake if it has stalled, and returns whether it did. */
   private boolean closeStalled(long nowNs) {
     Map.Entry<Long, Handshake> oldest = unfinished.firstEntry();
     if (oldest == null
@@ -102,7 +106,10 @@ public final class HandshakeLimit {
     var unused = connection.close();
   }
 
-  /** Connections that only end, such as the checks of a load balancer, are not worth a warning. */
+  /**
+   * Logs a failed handshake. Connections that merely close, such as load balancer checks, don't
+   * merit a warning.
+   */
   private void report(Channel connection, Throwable cause) {
     if (!TlsFailures.isFault(cause)) {
       LOG.debug(

@@ -22,10 +22,10 @@ import javax.net.ssl.SSLSessionContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives each accepted connection its TLS, by BoringSSL or by the JDK. Any thread.
+ * Provides TLS for accepted connections, using BoringSSL or the JDK. Thread-safe.
  *
- * <p>BoringSSL copies the key and the names of the CAs, and a new key may need the other provider.
- * So the context inside is replaced whenever the files change.
+ * <p>The underlying context is replaced whenever the files change, because BoringSSL copies the key
+ * and the CA names, and because a new key may require the other provider.
  */
 final class ListenerContext extends SslContext {
 
@@ -46,9 +46,9 @@ final class ListenerContext extends SslContext {
   private record Choice(SslContext context, String description) {}
 
   /**
-   * Prepares for the present files. Blocks.
+   * Creates a context for the current files. Blocks.
    *
-   * @param trust null to demand no certificate
+   * @param trust null if client certificates are not required
    */
   ListenerContext(
       TlsConfig config,
@@ -62,12 +62,12 @@ final class ListenerContext extends SslContext {
     current = choose();
   }
 
-  /** Follows a change of the key or the CAs. Blocks. */
+  /** Rebuilds the context after the key or the CAs have changed. Blocks. */
   void reload() {
     current = choose();
   }
 
-  /** Names the provider, and for the JDK the reason. */
+  /** Returns the provider's name and, for the JDK, why it was chosen. */
   String description() {
     return current.description;
   }
@@ -82,7 +82,8 @@ final class ListenerContext extends SslContext {
       SslContextBuilder builder =
           SslContextBuilder.forServer(key.key(), key.chain())
               .sslProvider(SslProvider.OPENSSL)
-              // None: Netty would compress the same chain again for each handshake.
+              // Disable certificate compression, or Netty would recompress the same chain for each
+              // handshake.
               .option(
                   OpenSslContextOption.CERTIFICATE_COMPRESSION_ALGORITHMS,
                   OpenSslCertificateCompressionConfig.newBuilder().build())
@@ -113,7 +114,10 @@ final class ListenerContext extends SslContext {
         .build();
   }
 
-  /** Only a handler of the context itself checks the certificate of a resumed session. */
+  /**
+   * Delegates handler creation, because only a handler created by the underlying context rechecks
+   * the certificate of a resumed session.
+   */
   @Override
   protected SslHandler newHandler(ByteBufAllocator allocator, boolean startTls, Executor ofVertx) {
     return current.context.newHandler(allocator, handshakes);
@@ -146,7 +150,7 @@ final class ListenerContext extends SslContext {
   }
 
   @Override
-  @SuppressWarnings("deprecation") // the method is abstract
+  @SuppressWarnings("deprecation") // abstract, so it must be implemented
   public io.netty.handler.ssl.ApplicationProtocolNegotiator applicationProtocolNegotiator() {
     return current.context.applicationProtocolNegotiator();
   }

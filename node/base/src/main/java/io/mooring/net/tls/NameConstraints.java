@@ -11,18 +11,21 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names for which a CA may issue. As in Go, they apply to alternative names alone, and a domain
- * includes its subdomains, also in URIs and addresses of e-mail.
+ * The names for which a CA may issue certificates. As in Go, the constraints apply only to subject
+ * alternative names, and a domain includes its subdomains, even in URIs and email addresses.
  */
 final class NameConstraints {
 
-  /** The first 12 bytes of an IPv4 address in the form of IPv6. */
+  /** The 12-byte prefix of an IPv4-mapped IPv6 address. */
   private static final byte[] MAPPED = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, -1, -1};
 
   private final Subtrees permitted;
   private final Subtrees excluded;
 
-  /** Domains are in lower case. One with a leading dot stands for its subdomains alone. */
+  /**
+   * A permitted or excluded list. Domains are lower case, and one with a leading dot matches only
+   * its subdomains.
+   */
   private static final class Subtrees {
     final List<String> domains;
     final List<String> uriDomains;
@@ -63,7 +66,7 @@ final class NameConstraints {
     final byte[] base;
     final BigInteger mask;
 
-    /** Takes an address followed by its mask. */
+    /** Parses an address followed by its mask. */
     Network(byte[] encoded) {
       require(encoded.length == 8 || encoded.length == 32, "a network has the wrong length");
       base = Arrays.copyOf(encoded, encoded.length / 2);
@@ -80,7 +83,7 @@ final class NameConstraints {
   }
 
   /**
-   * Reads the value of the extension.
+   * Parses the extension value.
    *
    * @throws IllegalArgumentException if it is malformed
    */
@@ -96,15 +99,15 @@ final class NameConstraints {
     excluded = new Subtrees(excludes);
   }
 
-  /** Whether there are constraints that are not checked, such as those on the subject. */
+  /** Returns whether there are constraints that we don't enforce, such as those on the subject. */
   boolean hasOtherKinds() {
     return permitted.hasOtherKinds || excluded.hasOtherKinds;
   }
 
   /**
-   * Returns a name for which the CA must not issue; null if it may for all.
+   * Returns a name that violates the constraints, or null if all names are allowed.
    *
-   * @throws IllegalArgumentException if a name is malformed, whichever kinds are constrained
+   * @throws IllegalArgumentException if a name is malformed, even if its type is not constrained
    */
   @Nullable String violation(AlternativeNames names) {
     for (String name : names.domains) {
@@ -145,14 +148,17 @@ final class NameConstraints {
 
   private boolean allows(byte[] address) {
     if (isMapped(address)) {
-      // It serves the IPv4 address, and so would evade the constraints on that.
+      // A mapped address is valid for the IPv4 address, so it could bypass the IPv4 constraints.
       return permitted.networks.isEmpty() && excluded.networks.isEmpty();
     }
     return (permitted.networks.isEmpty() || any(permitted.networks, this::permits, address))
         && !any(excluded.networks, Network::contains, address);
   }
 
-  /** Go searches by the base, so it finds an address below a base only in the lowest network. */
+  /**
+   * Go looks up networks by base address, so an address below a network's base matches only if that
+   * is the lowest network.
+   */
   private boolean permits(Network network, byte[] address) {
     return network.contains(address)
         && !isMapped(network.base)
@@ -172,7 +178,10 @@ final class NameConstraints {
         || domain.endsWith(base.startsWith(".") ? base : "." + base);
   }
 
-  /** A certificate for {@code *.example.com} would also serve an excluded {@code a.example.com}. */
+  /**
+   * Also matches wildcards, because a certificate for {@code *.example.com} would be valid for an
+   * excluded {@code a.example.com}.
+   */
   private static boolean overlaps(String base, String domain) {
     int dot = base.indexOf('.');
     return contains(base, domain)

@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The syntax of the domains, mailboxes and URIs in certificates, as Go reads them. Methods throw
- * {@link IllegalArgumentException} for a malformed name.
+ * Parses the domains, email addresses and URIs in certificates as Go does. Methods throw {@link
+ * IllegalArgumentException} for a malformed name.
  */
 final class NameSyntax {
 
@@ -40,10 +40,13 @@ final class NameSyntax {
 
   private NameSyntax() {}
 
-  /** An address of e-mail, without its quotes and escapes, and with the domain in lower case. */
+  /** An email address with quotes and escapes removed, and the domain in lower case. */
   record Mailbox(String local, String domain) {}
 
-  /** Returns a domain in lower case. It may be empty, but none of its labels. */
+  /**
+   * Validates a domain and returns it in lower case. The domain may be empty, but its labels may
+   * not.
+   */
   static String domain(String name) {
     require(
         name.isEmpty() || DOMAIN.matcher(name).matches(), "\"" + name + "\" is not a valid domain");
@@ -60,7 +63,7 @@ final class NameSyntax {
     return new Mailbox(local, domain(parts.group("domain")));
   }
 
-  /** Returns the host of a URI with its port; empty if it has none. */
+  /** Returns a URI's host and port, or an empty string if it has no host. */
   static String hostAndPort(String uri) {
     String malformed = "\"" + uri + "\" is not a valid URI";
     Matcher parts = URI.matcher(uri);

@@ -13,10 +13,10 @@ import java.util.Arrays;
 import java.util.Locale;
 import org.bouncycastle.asn1.BERTags;
 
-/** A certificate that is well-formed by the rules of Go, with the parts that decide on trust. */
+/** A certificate that is well-formed by Go's rules, with the fields needed for verification. */
 final class ParsedCertificate {
 
-  /** How the field of the version says 3. */
+  /** The encoded value of version 3. */
   private static final int VERSION_3 = 2;
 
   private static final DateTimeFormatter SECONDS = timeFormat("uuuuMMddHHmmssXX");
@@ -34,7 +34,7 @@ final class ParsedCertificate {
   /**
    * Parses a certificate.
    *
-   * @throws CertificateException says what is malformed
+   * @throws CertificateException with the reason, if it is malformed
    */
   static ParsedCertificate of(X509Certificate certificate) throws CertificateException {
     try {
@@ -65,7 +65,7 @@ final class ParsedCertificate {
     checkTime(validity.next());
     subject = name(fields.next(Der.SEQUENCE));
     key = new Algorithms.Key(fields.next(Der.SEQUENCE));
-    fields.optional(Der.PRIMITIVE + 1); // the unique ids of issuer and subject
+    fields.optional(Der.PRIMITIVE + 1); // the issuer and subject unique IDs
     fields.optional(Der.PRIMITIVE + 2);
     Der list = fields.optional(Der.CONSTRUCTED + 3);
     require(!fields.hasNext(), "it has an unknown field");
@@ -75,17 +75,20 @@ final class ParsedCertificate {
     }
   }
 
-  /** Whether it is too old for extensions, and so cannot say that it is that of a CA. */
+  /**
+   * Returns whether the certificate's version predates extensions, so that it cannot be marked as a
+   * CA.
+   */
   boolean predatesExtensions() {
     return version < VERSION_3;
   }
 
-  /** Compares the names byte by byte, and does not look at the signature. */
+  /** Compares the issuer with the CA's subject byte for byte. Does not check the signature. */
   boolean isIssuedBy(ParsedCertificate ca) {
     return Arrays.equals(issuer, ca.subject);
   }
 
-  /** Whether both have the same subject, alternative names and key. */
+  /** Returns whether both have the same subject, alternative names and key. */
   boolean hasIdentityOf(ParsedCertificate other) {
     return Arrays.equals(subject, other.subject)
         && Arrays.equals(extensions.encodedNames, other.extensions.encodedNames)

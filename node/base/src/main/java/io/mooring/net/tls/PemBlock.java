@@ -6,10 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A block of a PEM file.
+ * A block in a PEM file.
  *
- * @param type such as {@code CERTIFICATE}
- * @param headers lines such as {@code Proc-Type: 4,ENCRYPTED}
+ * @param type the block type, such as {@code CERTIFICATE}
+ * @param headers header lines, such as {@code Proc-Type: 4,ENCRYPTED}
  * @param base64 the content
  */
 record PemBlock(String type, List<String> headers, String base64) {
@@ -17,12 +17,16 @@ record PemBlock(String type, List<String> headers, String base64) {
   private static final String BEGIN = "-----BEGIN ";
   private static final String DASHES = "-----";
 
-  /** That of UTF-8, with one char for each byte. Files that are joined have it in their middle. */
+  /**
+   * The UTF-8 byte order mark, with one char per byte. It can appear in the middle of concatenated
+   * files.
+   */
   private static final String BYTE_ORDER_MARK = "\u00ef\u00bb\u00bf";
 
   /**
-   * Returns the blocks of a text. As in Go, everything else is skipped, also a block without an
-   * end; and no block is decoded until it is needed, so one of no interest cannot spoil the file.
+   * Returns the blocks in a text. As in Go, everything else is skipped, including unterminated
+   * blocks. Blocks are decoded lazily, so an irrelevant malformed block does not invalidate the
+   * file.
    */
   static List<PemBlock> parse(String text) {
     List<PemBlock> blocks = new ArrayList<>();
@@ -50,7 +54,7 @@ record PemBlock(String type, List<String> headers, String base64) {
   /**
    * Decodes the content.
    *
-   * @throws IllegalArgumentException if it is not Base64
+   * @throws IllegalArgumentException if it is not valid Base64
    */
   byte[] der() {
     return Base64.getDecoder().decode(base64.replaceAll("\\s", ""));

@@ -34,17 +34,17 @@ import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 
 /**
- * A PEM file that a setting names. As in etcd, a file may also have blocks of other kinds, such as
- * the key behind its certificate, and text between them.
+ * A PEM file named by a setting. As in etcd, the file may also contain other block types, such as a
+ * key after its certificate, and text between blocks.
  *
- * @param flag the setting, which each error message begins with
+ * @param flag the setting's name, which prefixes every error message
  */
 public record PemFile(String flag, Path path) {
 
-  /** Far above any certificate; large lists of revoked certificates fit, too. */
+  /** Far larger than any certificate, and enough for large CRLs. */
   private static final int MAX_BYTES = 16 << 20;
 
-  /** Types of blocks that other tools give to a plain certificate. */
+  /** Alternative block types that other tools use for certificates. */
   private static final Set<String> OTHER_CERTIFICATES =
       Set.of("X509 CERTIFICATE", "TRUSTED CERTIFICATE");
 
@@ -54,9 +54,9 @@ public record PemFile(String flag, Path path) {
   }
 
   /**
-   * Reads the file, one char for each byte, without a byte order mark. Blocks.
+   * Reads the file with one char per byte, and strips any byte order mark. Blocks.
    *
-   * @throws TlsException if that is not possible
+   * @throws TlsException if the file cannot be read
    */
   String read() {
     try (InputStream in = Files.newInputStream(path)) {
@@ -75,16 +75,16 @@ public record PemFile(String flag, Path path) {
   }
 
   /**
-   * Returns the certificates in the file, at least one.
+   * Returns the certificates in the file, of which there must be at least one.
    *
-   * @param contents the content of this file, and of others
+   * @param contents file contents, including this file's
    * @throws TlsException if there is none, or one is malformed
    */
   List<X509Certificate> certificates(Map<PemFile, String> contents) {
     return certificates(contents, Set.of());
   }
 
-  /** Returns the certificates in a file of trusted CAs, where etcd takes blocks of any type. */
+  /** Returns the certificates in a trusted CA file, in which etcd accepts blocks of any type. */
   List<X509Certificate> authorities(Map<PemFile, String> contents) {
     return certificates(contents, OTHER_CERTIFICATES);
   }
@@ -97,7 +97,7 @@ public record PemFile(String flag, Path path) {
         ByteArrayInputStream der = new ByteArrayInputStream(parse("certificate", block::der));
         Certificate parsed =
             parse("certificate", () -> CertificateParser.get().generateCertificate(der));
-        // What OpenSSL appends to a certificate may say that it is not to be trusted.
+        // Skip a certificate with OpenSSL's trailing trust data, which may mark it as untrusted.
         if (plain || der.available() == 0) {
           certificates.add((X509Certificate) parsed);
         }
@@ -110,7 +110,7 @@ public record PemFile(String flag, Path path) {
   }
 
   /**
-   * Returns the first private key in the file, in any of the forms PKCS #8, PKCS #1 and SEC 1.
+   * Returns the first private key in the file, in PKCS #8, PKCS #1 or SEC 1 format.
    *
    * @throws TlsException if there is none, or it is encrypted or malformed
    */
@@ -126,7 +126,10 @@ public record PemFile(String flag, Path path) {
     throw refuse("contains no private key (BEGIN PRIVATE KEY block)");
   }
 
-  /** As in Go, the content tells the form: programs often write the wrong type above it. */
+  /**
+   * Converts a key to PKCS #8. As in Go, the format is detected from the content, because tools
+   * often write the wrong block type.
+   */
   private static PrivateKeyInfo pkcs8(PemBlock block) throws IOException {
     ASN1Sequence key = ASN1Sequence.getInstance(block.der());
     ASN1Encodable afterVersion = key.getObjectAt(1);
@@ -145,7 +148,7 @@ public record PemFile(String flag, Path path) {
   }
 
   /**
-   * Returns the lists of revoked certificates in the file, which may be PEM or DER.
+   * Returns the certificate revocation lists in the file, which may be PEM or DER.
    *
    * @throws TlsException if there is none, or one is malformed
    */

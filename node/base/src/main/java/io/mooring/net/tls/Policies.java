@@ -10,9 +10,9 @@ import org.bouncycastle.asn1.x509.Extension;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a certificate says about policies, and the check of RFC 5280, section 6.1. A member demands
- * no particular policy. So it needs only the lowest level of the tree of valid policies, to see
- * whether any is left when a CA requires one.
+ * A certificate's policy extensions, and the policy validation from RFC 5280, section 6.1. A member
+ * requires no particular policy, so it tracks only the deepest level of the valid policy tree, to
+ * check that it is non-empty when a CA requires an explicit policy.
  */
 final class Policies {
 
@@ -21,10 +21,10 @@ final class Policies {
 
   private final Set<ASN1ObjectIdentifier> asserted = new HashSet<>();
 
-  /** From a policy of the issuer to those that stand for it below. */
+  /** Maps each issuer domain policy to its equivalent subject domain policies. */
   private final Map<ASN1ObjectIdentifier, Set<ASN1ObjectIdentifier>> mappings = new HashMap<>();
 
-  // How many further certificates may follow before each restriction applies.
+  // The number of additional certificates that may follow before each restriction applies.
   private long requireExplicit = UNLIMITED;
   private long inhibitMapping = UNLIMITED;
   private long inhibitAny = UNLIMITED;
@@ -58,9 +58,9 @@ final class Policies {
   }
 
   /**
-   * Returns whether a path meets its policy constraints.
+   * Returns whether a path satisfies its policy constraints.
    *
-   * @param path from the leaf to the trusted certificate, whose policies do not count
+   * @param path the certificates from the leaf to the trust anchor, whose own policies are ignored
    */
   static boolean areValid(List<ParsedCertificate> path) {
     if (path.size() == 1) {
@@ -89,7 +89,7 @@ final class Policies {
     return !required || !leaf.valid(expected, inhibitAny > 0).isEmpty();
   }
 
-  /** Returns the policies of this certificate that the CAs above it allow. */
+  /** Returns this certificate's policies that the CAs above it allow. */
   private Set<ASN1ObjectIdentifier> valid(Set<ASN1ObjectIdentifier> expected, boolean anyCounts) {
     Set<ASN1ObjectIdentifier> valid = new HashSet<>(asserted);
     valid.remove(ANY);
@@ -102,7 +102,7 @@ final class Policies {
     return valid;
   }
 
-  /** Returns the policies that are expected of the next certificate. */
+  /** Applies the policy mappings, and returns the policies expected in the next certificate. */
   private Set<ASN1ObjectIdentifier> map(Set<ASN1ObjectIdentifier> valid, boolean mayMap) {
     Set<ASN1ObjectIdentifier> expected = new HashSet<>(valid);
     expected.removeAll(mappings.keySet());

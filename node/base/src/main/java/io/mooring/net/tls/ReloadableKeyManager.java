@@ -10,24 +10,24 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents the newest certificate in each handshake. Any thread.
+ * Presents the latest certificate in each handshake. Thread-safe.
  *
- * <p>Java first chooses an alias and then asks for its key and its certificates. If the certificate
- * changes in between, both must still be the old ones, so each certificate has its own alias, and
- * the previous one is kept.
+ * <p>Java first chooses an alias, and then requests its key and certificate chain separately. If
+ * the certificate is replaced in between, both calls must still return the old one. Each
+ * certificate therefore has its own alias, and the previous one is retained.
  */
 final class ReloadableKeyManager extends X509ExtendedKeyManager {
 
   private volatile Entry newest;
 
-  /** A certificate with its alias. Entries that are older than the previous one are dropped. */
+  /** A certificate and its alias. Only the current and previous entries are retained. */
   private record Entry(String alias, CertifiedKey key, @Nullable Entry previous) {}
 
   ReloadableKeyManager(CertifiedKey key) {
     newest = new Entry("0", key, null);
   }
 
-  /** Replaces the certificate. One thread. */
+  /** Replaces the certificate. Must be called from a single thread. */
   void set(CertifiedKey key) {
     Entry previous = newest;
     if (!key.equals(previous.key)) {
@@ -36,7 +36,7 @@ final class ReloadableKeyManager extends X509ExtendedKeyManager {
     }
   }
 
-  /** The certificate of new handshakes, with its key. */
+  /** Returns the key and certificate used for new handshakes. */
   CertifiedKey current() {
     return newest.key;
   }
@@ -61,7 +61,10 @@ final class ReloadableKeyManager extends X509ExtendedKeyManager {
     return choose(keyType);
   }
 
-  /** Also chooses a certificate that the server does not accept: the error then says so. */
+  /**
+   * Ignores the server's accepted issuers, so that the error says that the certificate was
+   * rejected.
+   */
   @Override
   public @Nullable String chooseEngineClientAlias(
       String[] keyTypes, Principal @Nullable [] issuers, SSLEngine engine) {

@@ -18,13 +18,13 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether the certificate of another party is accepted: a trusted CA must have signed it
- * (see {@link ChainVerifier}), it must not be revoked, and it must have one of the allowed names,
- * if there are any. That of a server must be for its host, if the connection asks for that. Any
- * thread.
+ * Verifies a remote party's certificate. It must chain to a trusted CA (see {@link ChainVerifier}),
+ * must not be revoked, and must have one of the allowed names if any are configured. A server's
+ * certificate must also match its host, if the connection enables host name verification.
+ * Thread-safe.
  *
- * <p>The newest CAs and revocations count in each handshake. A handshake that resumes an earlier
- * session has no certificate; then Netty asks again about the one of that session.
+ * <p>Each handshake uses the latest CAs and CRLs. A resumed session presents no certificate, so
+ * Netty asks us to verify the original session's certificate again.
  */
 final class ReloadableTrustManager extends X509ExtendedTrustManager
     implements ResumableX509ExtendedTrustManager {
@@ -33,16 +33,16 @@ final class ReloadableTrustManager extends X509ExtendedTrustManager
   private final Supplier<Instant> clock;
   private volatile Trusted current;
 
-  /** What can change while the member runs. */
+  /** The reloadable state. */
   private record Trusted(List<X509Certificate> authorities, List<X509CRL> revocations) {}
 
   /**
    * Creates a trust manager.
    *
    * @param trust the allowed names
-   * @param authorities certificates of the trusted CAs
-   * @param revocations lists of revoked certificates
-   * @param clock the time, by which certificates are valid
+   * @param authorities the trusted CA certificates
+   * @param revocations the certificate revocation lists
+   * @param clock the clock for checking certificate validity
    */
   ReloadableTrustManager(
       Trust trust,
@@ -54,15 +54,15 @@ final class ReloadableTrustManager extends X509ExtendedTrustManager
     this.current = new Trusted(authorities, revocations);
   }
 
-  /** Replaces CAs and revocations. */
+  /** Replaces the CAs and CRLs. */
   void set(List<X509Certificate> authorities, List<X509CRL> revocations) {
     current = new Trusted(authorities, revocations);
   }
 
   /**
-   * Checks the certificate of another party.
+   * Verifies a remote party's certificate.
    *
-   * @param host for which it must be; null for any
+   * @param host the host that it must be valid for, or null for any
    */
   private void check(X509Certificate[] chain, Role role, @Nullable String host)
       throws CertificateException {
@@ -103,14 +103,14 @@ final class ReloadableTrustManager extends X509ExtendedTrustManager
     }
   }
 
-  /** Returns the host that a connection expects; null if it has turned that check off. */
+  /** Returns the host that a connection expects, or null if host name verification is disabled. */
   private static @Nullable String expectedHost(SSLParameters parameters, SSLSession handshake) {
     String algorithm = parameters.getEndpointIdentificationAlgorithm();
     if (algorithm == null || algorithm.isEmpty()) {
       return null;
     }
     String host = handshake.getPeerHost();
-    return host == null ? "" : host; // no certificate is for the empty name
+    return host == null ? "" : host; // no certificate matches the empty name
   }
 
   @Override
@@ -163,7 +163,7 @@ final class ReloadableTrustManager extends X509ExtendedTrustManager
     check(chain, Role.SERVER, null);
   }
 
-  /** The host is not compared: Java resumes a session only with the host that it began with. */
+  /** Skips host name verification, because Java resumes a session only with its original host. */
   @Override
   public void resumeServerTrusted(X509Certificate[] chain, SSLEngine engine)
       throws CertificateException {

@@ -16,7 +16,7 @@ import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.util.Strings;
 import org.jspecify.annotations.Nullable;
 
-/** Reads from a certificate whom it is for. */
+/** Extracts and matches the names in a certificate. */
 public final class SubjectNames {
 
   private static final Pattern HOST = Pattern.compile("\\w[\\w-]*+(?:\\.\\w[\\w-]*+)*+");
@@ -24,10 +24,10 @@ public final class SubjectNames {
   private SubjectNames() {}
 
   /**
-   * Returns the common name. A certificate with several could stand for any of them, so it counts
-   * as one without a name.
+   * Returns the common name. A certificate with several is ambiguous, so it is treated as having
+   * none.
    *
-   * @return null if there is none, an empty one or several
+   * @return null if the common name is missing, empty or repeated
    */
   static @Nullable String commonName(X509Certificate certificate) {
     String name = null;
@@ -46,8 +46,8 @@ public final class SubjectNames {
   }
 
   /**
-   * Returns whether a certificate is for a host. Only alternative names count. One that begins with
-   * {@code *.} stands for every name with another first part.
+   * Returns whether a certificate is valid for a host. Only subject alternative names are checked.
+   * A name that starts with {@code *.} matches any single first label.
    *
    * @param host a DNS name or an IP address
    */
@@ -60,7 +60,7 @@ public final class SubjectNames {
         : names.addresses.stream().map(SubjectNames::address).anyMatch(address::equals);
   }
 
-  /** Lists the hosts of a certificate for a message. */
+  /** Lists a certificate's hosts, for use in a message. */
   static String hosts(X509Certificate certificate) {
     AlternativeNames names = alternativeNames(certificate);
     List<String> hosts = new ArrayList<>(names.domains);
@@ -71,8 +71,8 @@ public final class SubjectNames {
   }
 
   /**
-   * Returns the alternative names. The JDK's method returns none if it dislikes one of them, such
-   * as a URI without a scheme.
+   * Parses the subject alternative names. The JDK's method returns none at all if it rejects any
+   * one of them, such as a URI without a scheme.
    */
   private static AlternativeNames alternativeNames(X509Certificate certificate) {
     byte[] extension = certificate.getExtensionValue(Extension.subjectAlternativeName.getId());
@@ -86,7 +86,8 @@ public final class SubjectNames {
   }
 
   /**
-   * Returns whether a DNS name of a certificate stands for a host. An irregular one must be equal.
+   * Returns whether a certificate's DNS name matches a host. A host that is not a well-formed name
+   * requires an exact match, without wildcards.
    */
   private static boolean matches(String pattern, String host) {
     String wanted = Strings.toLowerCase(pattern);
@@ -101,7 +102,9 @@ public final class SubjectNames {
         || (dot > 0 && wanted.equals("*" + name.substring(dot)));
   }
 
-  /** An IPv4 address is equal to its form in IPv6. */
+  /**
+   * Converts to an {@link InetAddress}, so that an IPv4 address equals its IPv4-mapped IPv6 form.
+   */
   private static InetAddress address(byte[] octets) {
     try {
       return InetAddress.getByAddress(octets);

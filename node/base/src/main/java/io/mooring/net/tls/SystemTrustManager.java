@@ -11,13 +11,14 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trusts the JDK's CAs, and reads their file when it checks its first certificate. That happens on
- * a worker, whereas the JDK's default would read it on the event loop that opens a connection (J1).
- * A member that checks no certificate does not depend on that file.
+ * Trusts the JDK's default CAs, but does not load the trust store until the first certificate
+ * check. That check runs on a worker thread, whereas the JDK's default would read the file on the
+ * event loop that opens a connection (J1). A member that never checks a certificate does not depend
+ * on the file.
  */
 final class SystemTrustManager extends X509ExtendedTrustManager {
 
-  /** Handshakes that come at once may each load it. */
+  /** Concurrent handshakes may each load it, which is harmless. */
   private volatile @Nullable X509ExtendedTrustManager loaded;
 
   private X509ExtendedTrustManager load() throws CertificateException {
@@ -34,7 +35,7 @@ final class SystemTrustManager extends X509ExtendedTrustManager {
     return loaded;
   }
 
-  /** Only a listener with CAs of its own asks for certificates. */
+  /** Empty, because only a listener with its own CAs requests client certificates. */
   @Override
   public X509Certificate[] getAcceptedIssuers() {
     return new X509Certificate[0];

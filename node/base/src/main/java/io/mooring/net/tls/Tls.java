@@ -25,19 +25,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS of one side of a member: of its client URLs, or of its peer URLs and its connections to other
- * members. It turns the settings into Vert.x options, backed by the reloadable {@link TlsFiles}.
+ * TLS for one side of a member: either its client URLs, or its peer URLs and outgoing peer
+ * connections. Converts the settings to Vert.x options backed by the reloadable {@link TlsFiles}.
  */
 public final class Tls implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
 
-  /** The same as in etcd. */
+  /** The handshake timeout, as in etcd. */
   private static final int HANDSHAKE_SECONDS = 10;
 
   static final int HANDSHAKE_THREADS = 2;
 
-  /** Go's limit for a message with certificates. The JDK's is 32 KiB, too little for many names. */
+  /**
+   * Go's size limit for a certificate message. The JDK's 32 KiB is too small for certificates with
+   * many names.
+   */
   public static final int MAX_CHAIN_BYTES = 256 << 10;
 
   private final TlsConfig config;
@@ -50,8 +53,8 @@ public final class Tls implements AutoCloseable {
   /**
    * Reads the files. Blocks.
    *
-   * @param clock the time, by which certificates are valid
-   * @throws TlsException names the setting of a file that cannot be used
+   * @param clock the clock for checking certificate validity
+   * @throws TlsException if a file is unusable; it names the setting
    */
   public Tls(TlsConfig config, Supplier<Instant> clock) {
     this.config = config;
@@ -77,33 +80,36 @@ public final class Tls implements AutoCloseable {
   }
 
   /**
-   * Returns the threads that compute the handshakes of this side. Each takes some milliseconds, so
-   * a thousand clients that connect at once would keep an event loop or another member waiting for
+   * Returns the thread pool for this side's handshakes. Each handshake takes a few milliseconds, so
+   * a thousand simultaneous connections would otherwise stall an event loop or another member for
    * seconds. {@link HandshakeLimit} bounds the queue.
    */
   Executor handshakes() {
     return handshakes;
   }
 
-  /** Whether listeners and connections with TLS both show a certificate, and verify the other's. */
+  /**
+   * Returns whether this is mutual TLS: both listeners and outgoing connections present a
+   * certificate and verify the remote one.
+   */
   public boolean isMutual() {
     return config.listener() != null && files.trustManager != null;
   }
 
-  /** Turns on TLS in the options of a listener. There must be a certificate. */
+  /** Enables TLS in a listener's options. Requires a certificate. */
   public HttpServerOptions secure(HttpServerOptions options) {
     secure(options, files.listenerKey);
     return options.setSslEngineOptions(new GivenSslContext(listeners()));
   }
 
-  /** Returns TLS for a connection of a listener that also serves plaintext. */
+  /** Returns a TLS handler for a connection on a listener that also serves plaintext. */
   public SslHandler newHandler(ByteBufAllocator allocator) {
     SslHandler handler = listeners().newHandler(allocator, handshakes);
     handler.setHandshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
     return handler;
   }
 
-  /** Names the provider of the listeners, for the log. There must be a certificate. */
+  /** Describes the listeners' TLS provider, for the server log. Requires a certificate. */
   public String provider() {
     return listeners().description();
   }
@@ -115,7 +121,7 @@ public final class Tls implements AutoCloseable {
     return listeners;
   }
 
-  /** Turns on TLS in the options of connections to other members. */
+  /** Enables TLS in the options for outgoing peer connections. */
   public HttpClientOptions secure(HttpClientOptions options) {
     secure(options, files.connectionKey);
     boolean verify = config.selfSigned() == null;
@@ -140,8 +146,8 @@ public final class Tls implements AutoCloseable {
   }
 
   /**
-   * Finds out which user the certificate of a new connection stands for, if clients log in by their
-   * certificates. Called on the event loop of the connection.
+   * Determines a new connection's user from its certificate, if client certificate authentication
+   * is enabled. Called on the connection's event loop.
    */
   public void accepted(HttpConnection connection) {
     if (config.trust().userNames()) {
@@ -149,7 +155,7 @@ public final class Tls implements AutoCloseable {
     }
   }
 
-  /** When the certificate of the listeners expires; null if there is none. Any thread. */
+  /** Returns when the listener certificate expires, or null if there is none. Thread-safe. */
   public @Nullable Instant expiry() {
     return files.listenerKey == null
         ? null

@@ -6,15 +6,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS settings of one side of a member: of its client URLs, or of its peer URLs and its
- * connections to other members. Collections are immutable.
+ * The TLS settings for one side of a member: either its client URLs, or its peer URLs and outgoing
+ * peer connections. All collections are immutable.
  *
- * @param listener certificate and key of the URLs; null without TLS, or with a self-signed one
- * @param selfSigned the certificate that the member makes itself; null if it has another one
- * @param connection certificate and key for connections to other members; null to use those of the
- *     URLs
- * @param trust which certificates of others are accepted
- * @param protocols versions and cipher suites
+ * @param listener the listeners' certificate and key; null if TLS is off or the certificate is
+ *     self-signed
+ * @param selfSigned the settings for a self-signed certificate; null if the member does not
+ *     generate one
+ * @param connection the certificate and key for outgoing peer connections; null to use the
+ *     listeners'
+ * @param trust which remote certificates are accepted
+ * @param protocols the TLS versions and cipher suites
  */
 public record TlsConfig(
     @Nullable KeyFiles listener,
@@ -23,7 +25,7 @@ public record TlsConfig(
     Trust trust,
     Protocols protocols) {
 
-  /** No certificate. Connections accept the certificates that the JVM trusts. */
+  /** No certificate. Outgoing connections use the JVM's default trust store. */
   public static final TlsConfig NONE =
       new TlsConfig(
           null,
@@ -32,12 +34,12 @@ public record TlsConfig(
           new Trust(null, null, List.of(), List.of(), false),
           new Protocols(Protocols.VERSIONS, Protocols.CIPHER_SUITES, TlsProvider.JDK));
 
-  /** Whether URLs with TLS are possible. */
+  /** Returns whether there is a certificate with which to serve TLS URLs. */
   public boolean hasCertificate() {
     return listener != null || selfSigned != null;
   }
 
-  /** Returns the provider that the settings ask for; never {@code AUTO}. */
+  /** Returns the provider that the settings select, which is never {@code AUTO}. */
   public TlsProvider provider() {
     if (protocols.provider != TlsProvider.AUTO) {
       return protocols.provider;
@@ -62,28 +64,29 @@ public record TlsConfig(
     return files;
   }
 
-  /** A certificate, which may have its chain behind it, and its private key. */
+  /** A certificate file, which may include the chain, and its private key file. */
   public record KeyFiles(PemFile certificate, PemFile key) {}
 
   /**
-   * A certificate that the member makes at its first start, and keeps. It encrypts connections but
-   * proves nothing, so connections to other members accept any certificate.
+   * A certificate that the member generates on first startup and then reuses. It provides
+   * encryption but no authentication, so outgoing peer connections accept any certificate.
    *
-   * @param directory where certificate and key are kept
-   * @param hosts names and IP addresses of the member
-   * @param years how long the certificate is valid
+   * @param directory where the certificate and key are stored
+   * @param hosts the member's host names and IP addresses
+   * @param years the certificate's validity period
    */
   public record SelfSigned(Path directory, List<String> hosts, int years) {}
 
   /**
-   * Which certificates of others are accepted.
+   * Determines which remote certificates are accepted.
    *
-   * @param authorities the authorities that must have signed them. With null, listeners demand no
-   *     certificate, and connections accept what the JVM trusts
-   * @param revoked lists of revoked certificates
-   * @param names common names, one of which a certificate must have; empty for any
-   * @param hosts names or IP addresses, one of which a certificate must be for; empty for any
-   * @param userNames whether the common name of a client's certificate is its user
+   * @param authorities the trusted CAs. If null, listeners require no client certificate, and
+   *     outgoing connections use the JVM's default trust store
+   * @param revoked the certificate revocation lists
+   * @param names the allowed common names; empty to allow any
+   * @param hosts host names or IP addresses, at least one of which a certificate must be valid for;
+   *     empty to allow any
+   * @param userNames whether a client certificate's common name identifies its user
    */
   public record Trust(
       @Nullable PemFile authorities,
@@ -93,22 +96,22 @@ public record TlsConfig(
       boolean userNames) {}
 
   /**
-   * Versions and cipher suites, the preferred ones first, as Java names them.
+   * TLS versions and cipher suites, by their Java names, in order of preference.
    *
    * @param versions {@code TLSv1.3}, {@code TLSv1.2} or both
-   * @param cipherSuites suites of both versions
-   * @param provider implements them for listeners
+   * @param cipherSuites the suites for both versions
+   * @param provider the TLS provider for listeners
    */
   public record Protocols(List<String> versions, List<String> cipherSuites, TlsProvider provider) {
 
-    /** All versions that are safe. */
+    /** All secure versions. */
     public static final List<String> VERSIONS = List.of("TLSv1.3", "TLSv1.2");
 
-    /** The suites of TLS 1.3, which cannot be configured. */
+    /** The TLS 1.3 suites, which are not configurable. */
     public static final List<String> SUITES_OF_TLS13 =
         List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
-    /** The suites of TLS 1.2 with forward secrecy and authenticated encryption. */
+    /** The TLS 1.2 suites that provide forward secrecy and authenticated encryption. */
     public static final List<String> SUITES_OF_TLS12 =
         List.of(
             "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
@@ -118,10 +121,10 @@ public record TlsConfig(
             "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
             "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
-    /** All suites that are safe. */
+    /** All secure suites. */
     public static final List<String> CIPHER_SUITES = join(SUITES_OF_TLS13, SUITES_OF_TLS12);
 
-    /** Returns the elements of both lists. */
+    /** Concatenates two lists. */
     public static List<String> join(List<String> some, List<String> more) {
       List<String> all = new ArrayList<>(some);
       all.addAll(more);

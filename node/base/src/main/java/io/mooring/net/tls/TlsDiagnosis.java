@@ -15,15 +15,18 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether TLS is why the call of a command has failed, by one more handshake that sends
- * no request. The call itself rarely knows: a port with TLS just closes a plaintext connection, and
- * in TLS 1.3 a server refuses a certificate only after the client has completed its handshake.
+ * Determines whether TLS caused a CLI command's call to fail, by performing an extra handshake that
+ * sends no request. The failed call rarely reveals the cause: a TLS port simply closes a plaintext
+ * connection, and in TLS 1.3 the server rejects a client certificate only after the client has
+ * completed its handshake.
  */
 public final class TlsDiagnosis {
 
   private static final int TIMEOUT_MS = 5_000;
 
-  /** A server that has not refused the certificate by then has accepted it. */
+  /**
+   * If the server has not rejected the certificate within this time, we assume that it accepted it.
+   */
   private static final int REFUSAL_MS = 2_000;
 
   private final String host;
@@ -38,9 +41,10 @@ public final class TlsDiagnosis {
   }
 
   /**
-   * Returns the cause and the remedy; null if TLS is not at fault. Blocks for some seconds at most.
+   * Returns the cause and the remedy, or null if TLS is not at fault. Blocks for at most a few
+   * seconds.
    *
-   * @param tls what the call has used; null if it was in plaintext
+   * @param tls the settings that the call used, or null if it used plaintext
    */
   public static @Nullable String explain(String host, int port, @Nullable ClientTls tls) {
     TlsDiagnosis diagnosis = new TlsDiagnosis(host, port, tls == null ? ClientTls.DEFAULT : tls);
@@ -141,12 +145,12 @@ public final class TlsDiagnosis {
     return false;
   }
 
-  /** The JDK has no class for alerts, and does not translate this text. */
+  /** The JDK has no exception class for alerts, but this message is not localized. */
   private static boolean isAlert(IOException failure) {
     return String.valueOf(failure.getMessage()).contains("Received fatal alert");
   }
 
-  /** Presents the certificate of the command, if any, and records that the server asked for one. */
+  /** Presents the command's certificate, if any, and records whether the server requested one. */
   private final class RecordingKeyManager extends X509ExtendedKeyManager {
 
     @Override

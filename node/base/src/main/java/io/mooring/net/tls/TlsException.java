@@ -2,7 +2,7 @@ package io.mooring.net.tls;
 
 import io.mooring.api.error.Secrets;
 
-/** A file for TLS cannot be used. */
+/** Thrown when a TLS file is unusable. */
 public final class TlsException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -15,8 +15,8 @@ public final class TlsException extends RuntimeException {
    * Creates the exception.
    *
    * @param setting the flag that names the file
-   * @param value the value of the flag
-   * @param rule the rule that the file breaks, on one line
+   * @param value the flag's value
+   * @param rule what is wrong with the file, on one line
    */
   TlsException(String setting, String value, String rule) {
     super(setting + ": " + Secrets.singleValue(value) + ": " + rule, null, false, false);
@@ -25,17 +25,17 @@ public final class TlsException extends RuntimeException {
     this.rule = rule;
   }
 
-  /** The flag that names the file. */
+  /** Returns the flag that names the file. */
   public String setting() {
     return setting;
   }
 
-  /** The value of the flag. */
+  /** Returns the flag's value. */
   public String value() {
     return value;
   }
 
-  /** The rule that the file breaks. */
+  /** Returns what is wrong with the file. */
   public String rule() {
     return rule;
   }

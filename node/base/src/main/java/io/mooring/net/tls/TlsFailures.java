@@ -10,10 +10,13 @@ import java.security.cert.CertificateException;
 import java.util.Set;
 import javax.net.ssl.SSLException;
 
-/** Classifies and describes the exceptions of failed TLS connections. */
+/** Classifies and describes TLS connection failures. */
 public final class TlsFailures {
 
-  /** Ends of Java's messages about an alert by which the other side refuses the certificate. */
+  /**
+   * Suffixes of the JDK's messages for alerts that mean that the remote side rejected our
+   * certificate.
+   */
   private static final Set<String> CERTIFICATE_ALERTS =
       Set.of(
           "alert: bad_certificate",
@@ -25,8 +28,8 @@ public final class TlsFailures {
   private TlsFailures() {}
 
   /**
-   * Returns why a handshake has failed, for the log of an operator. When the other side refuses the
-   * certificate, the text begins as in the log of etcd, where operators search for it.
+   * Returns why a handshake failed, for the server log. If the remote side rejected our
+   * certificate, the text starts with etcd's wording, which operators search for.
    */
   public static String reason(Throwable failure) {
     String text = String.valueOf(failure.getMessage());
@@ -41,7 +44,7 @@ public final class TlsFailures {
         return String.valueOf(cause.getMessage());
       }
       if (cause instanceof SSLException && cause.getMessage() != null) {
-        text = cause.getMessage(); // Vert.x wraps the exception that says more
+        text = cause.getMessage(); // Vert.x wraps the more specific exception
       }
     }
     text = BoringSsl.translate(text);
@@ -51,8 +54,9 @@ public final class TlsFailures {
   }
 
   /**
-   * Returns whether a connection has failed for a fault of TLS, such as a certificate. One that
-   * only ends or stalls during its handshake has not: the other side may be restarting.
+   * Returns whether a connection failed because of a TLS problem, such as a bad certificate. A
+   * connection that merely closes or stalls during the handshake does not count, because the remote
+   * side may be restarting.
    */
   public static boolean isFault(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

@@ -28,15 +28,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads the keys, certificates and revocation lists of a {@link Tls}, and reloads them when their
+ * Loads the keys, certificates and revocation lists for a {@link Tls}, and reloads them when the
  * files change.
  *
  * <pre>
  *   files --every second--> key and trust managers <--each handshake-- listeners, connections
  * </pre>
  *
- * <p>Open connections stay as they are when a file changes. New ones use the new certificates,
- * authorities and revocations.
+ * <p>A reload does not affect open connections. New connections use the new certificates, CAs and
+ * revocation lists.
  */
 final class TlsFiles implements AutoCloseable {
 
@@ -44,7 +44,7 @@ final class TlsFiles implements AutoCloseable {
 
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Files of a self-signed certificate, the same as in etcd. */
+  /** The file names for a self-signed certificate, as in etcd. */
   private static final String CERTIFICATE_FILE = "cert.pem";
 
   private static final String KEY_FILE = "key.pem";
@@ -60,25 +60,25 @@ final class TlsFiles implements AutoCloseable {
   private final Supplier<Instant> clock;
   private final Runnable onReload;
 
-  /** A self-signed certificate that is not in its files yet. */
+  /** A self-signed certificate that has not been saved yet. */
   private @Nullable CertifiedKey unsaved;
 
   private @Nullable ThreadLoop thread;
 
-  // Used by the constructor, and then by the thread.
+  // Accessed by the constructor, and afterward by the reload thread.
   private Map<PemFile, String> contents;
   private String refusal = "";
   private int refusedChecks;
   private Instant nextExpiryWarning = Instant.MIN;
 
-  /** What the files contain. */
+  /** The parsed file contents. */
   private record Parsed(
       @Nullable CertifiedKey listener,
       @Nullable CertifiedKey connection,
       List<X509Certificate> authorities,
       List<X509CRL> revocations) {}
 
-  /** Reads the files. {@code onReload} runs on the reloading thread after each change. */
+  /** Reads the files. {@code onReload} runs on the reload thread after each change. */
   TlsFiles(TlsConfig config, Supplier<Instant> clock, Runnable onReload) {
     this.config = config;
     this.onReload = onReload;
@@ -98,8 +98,8 @@ final class TlsFiles implements AutoCloseable {
   }
 
   /**
-   * Begins to follow changes of the files, and saves a self-signed certificate that is new. Blocks
-   * for a moment.
+   * Saves any newly generated self-signed certificate, and starts polling the files for changes.
+   * Blocks briefly.
    *
    * @throws IOException if the certificate cannot be saved
    */
@@ -115,7 +115,8 @@ final class TlsFiles implements AutoCloseable {
   }
 
   /**
-   * Returns the certificate of an earlier start, or a new one if there is none or it has expired.
+   * Returns the self-signed certificate from a previous run, or generates one if that is missing or
+   * expired.
    */
   private CertifiedKey selfSigned(SelfSigned settings) {
     Path directory = settings.directory();
@@ -147,9 +148,9 @@ final class TlsFiles implements AutoCloseable {
   }
 
   /**
-   * Reloads files that have changed. Until they fit together, everything stays as it is: a
-   * certificate is often replaced a moment before its key. The log has one line if they still do
-   * not fit at the next check.
+   * Reloads the files if they have changed. Nothing is replaced until the files are consistent,
+   * because a certificate is often updated just before its key. If they are still inconsistent at
+   * the next check, one warning is logged.
    */
   void refresh() {
     try {
@@ -187,7 +188,9 @@ final class TlsFiles implements AutoCloseable {
     onReload.run();
   }
 
-  /** A valid certificate stays in use until its successor is valid, too. */
+  /**
+   * Rejects a replacement certificate that is not currently valid, as long as the one in use is.
+   */
   private void checkNoWorse(
       @Nullable KeyFiles files, @Nullable ReloadableKeyManager used, @Nullable CertifiedKey next) {
     Instant now = clock.get();
@@ -209,8 +212,8 @@ final class TlsFiles implements AutoCloseable {
   }
 
   /**
-   * Warns once a day of certificates that are not valid, or expire soon. As in etcd they do not
-   * stop a start: the clock may still be wrong, and other URLs work without them.
+   * Warns once per day about certificates that are invalid or about to expire. As in etcd, these
+   * don't prevent startup: the clock may not be set yet, and other URLs work without them.
    */
   private void warnOfValidity() {
     Instant now = clock.get();
@@ -223,7 +226,7 @@ final class TlsFiles implements AutoCloseable {
     }
   }
 
-  /** Returns a line for each file whose certificates are not valid, or expire soon. */
+  /** Returns a warning for each file whose certificates are invalid or about to expire. */
   List<String> validityWarnings() {
     List<String> warnings = new ArrayList<>();
     if (config.listener() != null && listenerKey != null) {
@@ -235,7 +238,7 @@ final class TlsFiles implements AutoCloseable {
     }
     PemFile authorities = config.trust().authorities();
     if (authorities != null && trustManager != null) {
-      // While a CA is replaced, the file has the old and the new one.
+      // During CA rotation, the file contains both the old and the new CA.
       Arrays.stream(trustManager.getAcceptedIssuers())
           .max(Comparator.comparing(X509Certificate::getNotAfter))
           .ifPresent(last -> addWarning(authorities, last, warnings));

@@ -1,7 +1,7 @@
 /**
- * TLS of the client URLs and the peer URLs: certificates and keys from PEM files, which are
- * reloaded when they change ({@link io.mooring.net.tls.TlsFiles}), the checks of the certificates
- * of others, and the making of certificates.
+ * TLS for client and peer URLs: loading certificates and keys from PEM files and reloading them on
+ * change ({@link io.mooring.net.tls.TlsFiles}), verifying remote certificates, and issuing
+ * certificates. Start with {@link Tls}.
  *
  * <p>Internal: not a supported API.
  */

@@ -18,9 +18,10 @@ import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transport of Vert.x that adds a handler to the listening channel of each server before it
- * binds. Only a transport gets at a connection before Vert.x reads from it. Its event loops are
- * {@link VerticleLoops}, and all TCP connections that it accepts or dials use {@link TcpKeepalive}.
+ * A Vert.x transport that adds a handler to each server's listening channel before it binds. Only a
+ * transport can intercept a connection before Vert.x reads from it. It uses {@link VerticleLoops}
+ * for its event loops, and enables {@link TcpKeepalive} on all TCP connections that it accepts or
+ * dials.
  */
 public final class AcceptingTransport implements io.vertx.core.transport.Transport, Transport {
 
@@ -37,7 +38,7 @@ public final class AcceptingTransport implements io.vertx.core.transport.Transpo
   /**
    * Wraps the epoll or NIO transport.
    *
-   * @param acceptor a sharable handler, whose messages are the accepted channels
+   * @param acceptor a sharable handler that receives the accepted channels as messages
    */
   public static io.vertx.core.transport.Transport over(
       io.vertx.core.transport.Transport original, ChannelHandler acceptor) {
@@ -126,7 +127,7 @@ public final class AcceptingTransport implements io.vertx.core.transport.Transpo
   }
 
   @Override
-  @SuppressWarnings("deprecation") // required by the interface of Vert.x
+  @SuppressWarnings("deprecation") // required by the Vert.x interface
   public DatagramChannel datagramChannel(InternetProtocolFamily family) {
     return implementation.datagramChannel(family);
   }

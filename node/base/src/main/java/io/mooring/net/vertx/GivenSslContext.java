@@ -4,7 +4,10 @@ import io.netty.handler.ssl.SslContext;
 import io.vertx.core.net.JdkSSLEngineOptions;
 import io.vertx.core.spi.tls.SslContextFactory;
 
-/** Makes Vert.x use a context of any provider, in place of one that it builds from its options. */
+/**
+ * Makes Vert.x use the given SSL context, from any provider, instead of building one from its
+ * options.
+ */
 public final class GivenSslContext extends JdkSSLEngineOptions {
 
   private final SslContext context;

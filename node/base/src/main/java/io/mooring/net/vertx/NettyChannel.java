@@ -13,30 +13,30 @@ import io.vertx.core.net.impl.ShutdownEvent;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Netty channel below a connection of Vert.x, and what Vert.x puts into its pipeline. To be
- * used on the event loop of the connection.
+ * Gives access to the Netty channel and pipeline underlying a Vert.x connection. Must be used on
+ * the connection's event loop.
  */
 public final class NettyChannel {
 
-  /** The name that Vert.x gives to its own handler, the last one in the pipeline. */
+  /** The name of Vert.x's own handler, which is last in the pipeline. */
   private static final String VERTX_HANDLER = "handler";
 
   private NettyChannel() {}
 
-  /** Returns the channel of a connection, or null. */
+  /** Returns a connection's channel, or null if it is not accessible. */
   public static @Nullable Channel of(HttpConnection connection) {
     Object actual =
         connection instanceof UnpooledHttpClientConnection client ? client.unwrap() : connection;
     return actual instanceof ConnectionBase internal ? internal.channel() : null;
   }
 
-  /** Returns the handler of HTTP/2 frames; null for a connection with another protocol. */
+  /** Returns the HTTP/2 frame handler, or null if the connection uses another protocol. */
   public static @Nullable Http2ConnectionHandler http2(HttpConnection connection) {
     Channel channel = of(connection);
     return channel == null ? null : channel.pipeline().get(Http2ConnectionHandler.class);
   }
 
-  /** Adds handlers, in their order, directly before that of Vert.x. */
+  /** Adds handlers, in order, immediately before Vert.x's handler. */
   public static void addBeforeVertx(Channel channel, ChannelHandler... handlers) {
     for (ChannelHandler handler : handlers) {
       channel.pipeline().addBefore(VERTX_HANDLER, null, handler);
@@ -44,8 +44,8 @@ public final class NettyChannel {
   }
 
   /**
-   * Breaks a response off, and drops what its client has not read. Vert.x closes a connection of
-   * HTTP/1.1 only after its pending writes, which would keep their replies on the heap.
+   * Aborts a response and discards whatever the client has not read. Vert.x would close an HTTP/1.1
+   * connection only after its pending writes, keeping those responses on the heap.
    */
   public static void reset(HttpServerRequest request) {
     if (request.version() == HttpVersion.HTTP_2) {
@@ -59,8 +59,8 @@ public final class NettyChannel {
   }
 
   /**
-   * Closes a connection past all its handlers, which might wait for a client that does not read.
-   * Any thread.
+   * Closes a connection, bypassing its handlers, which might wait for a client that is not reading.
+   * Thread-safe.
    */
   public static void closeNow(Channel channel) {
     ChannelHandlerContext first = channel.pipeline().firstContext();
@@ -69,7 +69,7 @@ public final class NettyChannel {
     }
   }
 
-  /** Whether a user event of the pipeline says that the server begins to shut down. */
+  /** Returns whether a pipeline user event signals the start of server shutdown. */
   public static boolean isShutdown(Object event) {
     return event instanceof ShutdownEvent;
   }

@@ -13,8 +13,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
 /**
- * The JDK's TLS for outgoing connections, with its handshakes computed on a given pool. Vert.x
- * offers only the event loop, or one pool for all listeners and connections.
+ * Uses the JDK's TLS for outgoing connections, and runs the handshakes on a given pool. Vert.x
+ * itself offers only the event loop, or a single pool for all listeners and connections.
  */
 public final class PooledHandshakes extends JdkSSLEngineOptions {
 

@@ -9,22 +9,22 @@ import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 
 /**
- * Passes on the first bytes of a connection apart from those that follow, so that the pipeline can
- * change in between, and then removes itself.
+ * Forwards a connection's preface separately from the bytes that follow it, so that the pipeline
+ * can change in between, and then removes itself.
  *
  * <ul>
- *   <li>HTTP/2 begins with a fixed text and the client's settings. Vert.x answers these and reports
- *       the connection, and {@code ClientVerticle} takes it over. The first request often comes in
- *       the same packet, and must not reach Vert.x before that.
- *   <li>Anything else is HTTP/1.1, and stays so: an offer to upgrade to HTTP/2 is ignored, as in
- *       etcd. RFC 9113 has withdrawn that way.
+ *   <li>HTTP/2 starts with a fixed string and the client's settings. Vert.x responds to these and
+ *       reports the connection, and {@code ClientVerticle} then takes it over. The first request
+ *       often arrives in the same packet, and must not reach Vert.x before the takeover.
+ *   <li>Anything else is HTTP/1.1. As in etcd, requests to upgrade to HTTP/2 are ignored; RFC 9113
+ *       deprecates that mechanism.
  * </ul>
  */
 public final class PrefaceSplitter extends ChannelInboundHandlerAdapter {
 
   private static final String TEXT = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-  /** The frame with the settings begins with its length. */
+  /** The offset just past the SETTINGS frame's length, which is its first field. */
   private static final int LENGTH_END = TEXT.length() + 3;
 
   private int seenBytes;
@@ -48,7 +48,9 @@ public final class PrefaceSplitter extends ChannelInboundHandlerAdapter {
     context.fireChannelRead(bytes);
   }
 
-  /** Whether this is the last byte of the settings, or the first that rules out HTTP/2. */
+  /**
+   * Returns whether this is the last byte of the settings, or the first byte that rules out HTTP/2.
+   */
   private boolean endsPreface(int next) {
     int at = seenBytes++;
     if (at < TEXT.length()) {

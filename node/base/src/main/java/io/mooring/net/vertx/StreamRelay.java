@@ -35,27 +35,37 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes streams of a {@link ServerConnection} to a backend: the HTTP/2 handler of Vert.x, which
- * follows in the pipeline and takes the relay for its client. So one connection carries gRPC calls
- * and ordinary requests side by side, as proxies expect.
+ * Relays streams from a {@link ServerConnection} to a backend: Vert.x's HTTP/2 handler, which comes
+ * next in the pipeline and treats the relay as its client. This lets one connection carry both gRPC
+ * calls and ordinary requests, as proxies expect.
  *
- * <p>A stream has the same id on both sides. Window updates travel from end to end, so the relay
- * holds at most one window of a stream. It never acknowledges the settings of the backend, which
- * therefore keeps the default window of streams.
+ * <p>A stream has the same ID on both sides. Window updates are forwarded end to end, so the relay
+ * buffers at most one window per stream. It never acknowledges the backend's settings, so the
+ * backend keeps the default stream window.
  *
- * <p>Frames cross in a task of their own, because neither side expects a frame while it writes one.
+ * <p>Frames are exchanged in a separate task, because neither side expects to receive a frame while
+ * it is writing one.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 public final class StreamRelay extends ChannelOutboundHandlerAdapter {
-  /** Headers that one exchange passes on. A client can send 16 KiB of them in a few bytes. */
+  /**
+   * Maximum header bytes forwarded per exchange. With compression, a client can send 16 KiB of
+   * headers in a few bytes.
+   */
   private static final int MAX_HEADER_BYTES = 4 << 20;
 
-  /** Small, because the backend counts what the relay holds as sent, so no budget covers it. */
+  /**
+   * Kept small, because the backend considers data in the relay to be sent, so no memory budget
+   * covers it.
+   */
   private static final int RESPONSE_WINDOW_BYTES = 4 << 10;
 
   private final Map<Integer, ServerStream> streams = new HashMap<>();
 
-  /** The streams of HEAD requests. Over HTTP/2, Vert.x sends whatever body a handler writes. */
+  /**
+   * The stream IDs of HEAD requests. Over HTTP/2, Vert.x sends any body that a handler writes, so
+   * we drop it.
+   */
   private final Set<Integer> withoutBody = new HashSet<>();
 
   private final List<ChannelPromise> writes = new ArrayList<>();
@@ -73,7 +83,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
   private boolean scheduled;
   private int headerBytes;
 
-  /** Whether the backend has sent GOAWAY, after which it would ignore a new stream. */
+  /** Whether the backend has sent GOAWAY, after which it would ignore new streams. */
   private boolean backendStopped;
 
   @Override
@@ -81,14 +91,15 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     context = added;
     connection = added.pipeline().get(ServerConnection.class);
     toBackend = new FrameWriter(added.alloc(), this::scheduleExchange);
-    // The backend has read the first settings of the real client. These replace them.
+    // The backend has already read the real client's initial settings. Override them.
     toBackend.setting(SETTINGS_HEADER_TABLE_SIZE, 0);
     toBackend.setting(SETTINGS_INITIAL_WINDOW_SIZE, RESPONSE_WINDOW_BYTES);
-    // Its acknowledgement is written already, and can share a packet with the first responses.
+    // Its acknowledgment is already written. Defer the flush so that it can share a packet with the
+    // first responses.
     added.executor().schedule(added::flush, 0, TimeUnit.NANOSECONDS);
   }
 
-  /** Lets the backend serve a new stream. */
+  /** Forwards a new stream to the backend. */
   public void relay(ServerStream stream, Http2Headers headers) {
     if (backendStopped || headerBytes > MAX_HEADER_BYTES) {
       stream.reset(Http2Error.REFUSED_STREAM.code());
@@ -141,11 +152,17 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     scheduleExchange();
   }
 
-  /** The backend flushes after each read of the connection, but its frames end in the relay. */
+  /**
+   * Does nothing. The backend flushes after every read from the connection, but its frames only go
+   * to the relay.
+   */
   @Override
   public void flush(ChannelHandlerContext unused) {}
 
-  /** The backend closes when its own streams have ended, but there may be others. */
+  /**
+   * Shuts down gracefully. The backend closes once its own streams have ended, but the connection
+   * may have others.
+   */
   @Override
   public void close(ChannelHandlerContext unused, ChannelPromise promise) {
     connection.shutDown();
@@ -171,7 +188,10 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     }
   }
 
-  /** The backend writes whole frames and has no table of headers, so no reader needs to be kept. */
+  /**
+   * Parses the backend's output. The backend writes whole frames and uses no dynamic header table,
+   * so the reader need not be kept between calls.
+   */
   private void readResponses() {
     ByteBuf frames = fromBackend;
     if (frames == null) {
@@ -191,7 +211,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     written.forEach(ChannelPromise::trySuccess);
   }
 
-  /** Handles the frames of the backend. */
+  /** Handles frames from the backend. */
   private final class Responses extends Http2FrameAdapter {
     @Override
     public void onHeadersRead(

@@ -48,7 +48,7 @@ public final class TcpKeepalive {
 
   /**
    * Enables keepalive for channels of the NIO transport. Older JDKs cannot set the timing on
-   * Windows, where the system's then applies.
+   * Windows, where the system defaults apply instead.
    */
   public static void enableForNio(Options options) {
     options.set(ChannelOption.SO_KEEPALIVE, true);

@@ -12,13 +12,13 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Event loops of which each verticle gets its own, while all other contexts share the first. Vert.x
- * itself deals them out in turn, also to servers and clients, so that chance decides whether busy
- * clients share the thread of Raft.
+ * An event loop group that gives each verticle its own loop, while all other contexts share the
+ * first one. Vert.x itself assigns loops round-robin, including to servers and clients, which would
+ * leave it to chance whether busy clients share Raft's thread.
  */
 public final class VerticleLoops extends MultiThreadIoEventLoopGroup {
 
-  /** The index of the loop for the verticle that this thread is deploying. */
+  /** The loop index for the verticle that the current thread is deploying. */
   private static final ThreadLocal<Integer> DEPLOYING = new ThreadLocal<>();
 
   private final List<IoEventLoop> loops = new ArrayList<>();
@@ -30,13 +30,13 @@ public final class VerticleLoops extends MultiThreadIoEventLoopGroup {
   }
 
   /**
-   * Deploys a verticle on the next free loop. When none is left, verticles share.
+   * Deploys a verticle on the next free loop. Once all loops are taken, verticles share them.
    *
-   * @param vertx must have an {@link AcceptingTransport}
+   * @param vertx must use an {@link AcceptingTransport}
    */
   public static Future<String> deploy(Vertx vertx, Deployable verticle) {
     VerticleLoops group = (VerticleLoops) VertxContext.eventLoops(vertx);
-    vertx.getOrCreateContext(); // the caller's must not be created on that loop
+    vertx.getOrCreateContext(); // so the caller's context is not created on that loop
     DEPLOYING.set((1 + group.verticles.getAndIncrement()) % group.loops.size());
     try {
       return vertx.deployVerticle(verticle);

@@ -13,28 +13,32 @@ import io.vertx.grpc.client.GrpcClient;
 import io.vertx.grpc.client.GrpcClientOptions;
 import io.vertx.grpc.client.impl.GrpcClientImpl;
 
-/** Objects of Vert.x for which it has no public factory. */
+/** Creates Vert.x objects that have no public factory method. */
 public final class VertxAdapters {
 
   private VertxAdapters() {}
 
-  /** Returns a buffer over the first bytes of an array. {@link Buffer#buffer} would copy them. */
+  /** Wraps the first {@code length} bytes of an array. {@link Buffer#buffer} would copy them. */
   public static Buffer wrap(byte[] bytes, int length) {
     return BufferInternal.buffer(Unpooled.wrappedBuffer(bytes, 0, length));
   }
 
-  /** Returns a buffer over the readable bytes of one on the heap, which needs no release. */
+  /** Wraps the readable bytes of a heap buffer that does not need to be released. */
   public static Buffer wrap(ByteBuf bytes) {
     return BufferInternal.buffer(bytes.slice());
   }
 
-  /** Returns a gRPC client with options, which uses one connection and does not own it. */
+  /**
+   * Returns a gRPC client with the given options that uses a single connection without owning it.
+   */
   public static GrpcClient grpcClient(
       Vertx vertx, GrpcClientOptions options, HttpClientConnection connection) {
     return new GrpcClientImpl(vertx, options, connection, false) {};
   }
 
-  /** Returns a request that vertx-web routes even if its Host header is missing or malformed. */
+  /**
+   * Wraps a request so that vertx-web routes it even if its Host header is missing or malformed.
+   */
   public static HttpServerRequest withAnyHost(HttpServerRequest request) {
     return new HttpServerRequestWrapper((HttpServerRequestInternal) request) {
       @Override
@@ -45,9 +49,9 @@ public final class VertxAdapters {
   }
 
   /**
-   * Returns a request that ignores flow control after its end, where that of Vert.x throws.
-   * vertx-grpc queues the end like a message: it pauses the request if that fills its queue, and
-   * resumes it when the queue has drained.
+   * Wraps a request to ignore {@code pause} and {@code resume} after it has ended, when Vert.x
+   * would throw. vertx-grpc queues the end of the request like a message, so it pauses the request
+   * if the end fills its queue, and resumes it once the queue has drained.
    */
   public static HttpServerRequest pausableAfterEnd(HttpServerRequest request) {
     return new HttpServerRequestWrapper((HttpServerRequestInternal) request) {

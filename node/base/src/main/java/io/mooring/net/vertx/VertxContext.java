@@ -12,12 +12,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** What an event-loop context can do beyond its public interface. Any thread. */
+/** Exposes the internal operations of a Vert.x event loop context. Thread-safe. */
 public final class VertxContext {
 
   private final ContextInternal context;
 
-  /** Wraps an event-loop context. */
   public VertxContext(Context context) {
     this.context = (ContextInternal) context;
   }
@@ -27,32 +26,31 @@ public final class VertxContext {
     return ((VertxInternal) vertx).createEventLoopContext();
   }
 
-  /** Returns the event loops of all contexts. */
+  /** Returns the event loop group shared by all contexts. */
   public static EventLoopGroup eventLoops(Vertx vertx) {
     return ((VertxInternal) vertx).nettyEventLoopGroup();
   }
 
-  /** Returns a promise whose future completes on the context of the caller. */
+  /** Returns a promise whose future completes on the caller's context. */
   public static <T> Promise<T> promiseOfCaller(Vertx vertx) {
     return ((VertxInternal) vertx).promise();
   }
 
-  /** Completes when the deployment of this context ends, also if it has never succeeded. */
+  /** Returns a stage that completes when this context is undeployed, or its deployment fails. */
   public CompletionStage<Void> closed() {
     return context.closeFuture().future().toCompletionStage();
   }
 
-  /** Returns the wrapped context. */
   public Context context() {
     return context;
   }
 
-  /** Returns the event loop of Netty that runs this context. */
+  /** Returns the Netty event loop that runs this context. */
   public EventLoop eventLoop() {
     return context.nettyEventLoop();
   }
 
-  /** Whether the caller runs on the thread of this context. */
+  /** Returns whether the caller is on this context's thread. */
   public boolean inThread() {
     return context.inThread();
   }
@@ -63,16 +61,16 @@ public final class VertxContext {
   }
 
   /**
-   * Runs a task on this context after a delay. The timers of Vert.x count in milliseconds, so two
-   * that are meant for the same moment would wake the thread twice.
+   * Runs a task on this context after a delay. Vert.x timers have millisecond granularity, so two
+   * that are meant to fire together would wake the thread twice.
    */
   public Future<?> schedule(long delayNs, Runnable task) {
     return eventLoop().schedule(() -> context.dispatch(task), delayNs, TimeUnit.NANOSECONDS);
   }
 
   /**
-   * Runs a handler as a task of this context, so that Vert.x notices if it blocks. Only on the
-   * thread of this context.
+   * Runs a handler as a task of this context, so that Vert.x detects if it blocks. Must be called
+   * on this context's thread.
    */
   public <T> void dispatch(T event, Handler<T> handler) {
     context.dispatch(event, handler);

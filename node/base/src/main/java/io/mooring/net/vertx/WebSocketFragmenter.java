@@ -10,17 +10,21 @@ import io.vertx.core.http.HttpConnection;
 import java.util.List;
 
 /**
- * Splits a client's long WebSocket frames into fragments as they arrive, as RFC 6455 lets an
- * intermediary do. Netty keeps a frame until it is complete, where no account counts it. Fragments
- * reach the JSON gateway like the parts of an HTTP body, which it counts.
+ * Splits a client's large WebSocket frames into fragments as they arrive, as RFC 6455 allows
+ * intermediaries to do. Netty buffers a frame until it is complete, in memory that is not charged
+ * to any account. Fragments instead reach the JSON gateway like the chunks of an HTTP body, and are
+ * charged there.
  *
  * <pre>
- * | final, opcode | masked, length | longer length, 0, 2 or 8 | mask, 4 | payload |
+ * | final, opcode | masked, length | extended length, 0, 2 or 8 | mask, 4 | payload |
  * </pre>
  */
 public final class WebSocketFragmenter extends ByteToMessageDecoder {
 
-  /** The longest frame that Netty takes. A multiple of 4, so all fragments have the same mask. */
+  /**
+   * The largest frame passed to Netty. It is a multiple of 4, so all fragments can use the same
+   * mask.
+   */
   public static final int FRAGMENT_BYTES = 4 << 10;
 
   private static final int FINAL = 0x80;
@@ -29,19 +33,24 @@ public final class WebSocketFragmenter extends ByteToMessageDecoder {
   private static final int LENGTH_OF_8_BYTES = 127;
   private static final int FRAGMENT_HEADER_BYTES = 8;
 
-  /** The first byte of the frame; after its first fragment, with the opcode of a continuation. */
+  /** The frame's first byte. After the first fragment, its opcode is changed to continuation. */
   private int flags;
 
   private int mask;
   private int remainingBytes;
   private boolean inFrame;
 
-  /** Whether a header was invalid. Netty gets it as it is, and closes the WebSocket. */
+  /**
+   * Whether an invalid header was seen. It is passed unchanged to Netty, which closes the
+   * WebSocket.
+   */
   private boolean invalid;
 
   WebSocketFragmenter() {}
 
-  /** Adds a fragmenter to a connection that has just become a WebSocket, unless it has closed. */
+  /**
+   * Adds a fragmenter to a connection that was just upgraded to a WebSocket, unless it has closed.
+   */
   public static void addTo(HttpConnection connection) {
     Channel channel = NettyChannel.of(connection);
     ChannelHandlerContext decoder =

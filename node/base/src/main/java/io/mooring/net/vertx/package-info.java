@@ -1,10 +1,11 @@
 /**
- * Everything in a member that depends on the internals of Vert.x: classes of its {@code impl},
- * {@code internal} and {@code spi} packages, the names of its handlers and loggers, and the order
- * in which it sets up a connection. Any release of Vert.x may change these, so an upgrade begins
- * here; CONTRIBUTING.md lists what to check, and with which tests.
+ * Isolates a member's dependencies on Vert.x internals: classes in its {@code impl}, {@code
+ * internal} and {@code spi} packages, its handler and logger names, and the order in which it sets
+ * up a connection. Start with {@link VertxContext} and {@link NettyChannel}.
  *
- * <p>No signature of this package has an internal type of Vert.x.
+ * <p>Any Vert.x release may change these internals, so begin an upgrade here. CONTRIBUTING.md lists
+ * what to check and which tests to run. No signature in this package exposes an internal Vert.x
+ * type.
  *
  * <p>Internal: not a supported API.
  */
