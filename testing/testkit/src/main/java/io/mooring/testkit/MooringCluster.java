@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of real members for a test. They listen on free ports of 127.0.0.1, where any etcd
- * client can connect.
+ * A cluster of real members for use in a test. The members listen on free ports on 127.0.0.1, and
+ * any etcd client can connect to them.
  *
  * <pre>{@code
  * try (MooringCluster cluster = MooringCluster.start(3)) {
@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Any thread may call a cluster and its members; calls run one at a time. They block until their
- * effect has taken place, and an interrupt does not end the wait. A call that has waited for a
- * minute throws {@link IllegalStateException}, with the state of each member in its message. So do
- * the calls that need a leader, at once, if no majority of the members is running and connected,
- * and all calls that act on a closed cluster.
+ * <p>A cluster and its members may be called from any thread; calls run one at a time. Each call
+ * blocks until it has taken effect, and cannot be interrupted. A call that has waited for one
+ * minute throws {@link IllegalStateException}, with the state of each member in the message. Calls
+ * that need a leader throw the same exception immediately unless a majority of the members is
+ * running and connected. So does any call that acts on a closed cluster.
  */
 public final class MooringCluster implements AutoCloseable {
 
@@ -54,45 +54,48 @@ public final class MooringCluster implements AutoCloseable {
     this.stubs = Stubs.of(clientUrls());
   }
 
-  /** Starts a cluster of one member, as {@link #start(int)} does. */
+  /** Starts a single-member cluster. See {@link #start(int)}. */
   public static MooringCluster start() {
     return builder().start();
   }
 
   /**
-   * Starts a cluster on the engine {@code memory}, and waits until all members serve.
+   * Starts a cluster with the {@code memory} engine, and waits until all members are serving.
    *
-   * @param members 1 to 9
-   * @throws IllegalStateException if a member cannot start; nothing is left running
+   * @param members the number of members, from 1 to 9
+   * @throws IllegalStateException if a member cannot start, in which case nothing is left running
    */
   public static MooringCluster start(int members) {
     return builder().members(members).start();
   }
 
-  /** Returns a builder for a cluster of one member on the engine {@code memory}. */
+  /** Returns a builder that defaults to a single member with the {@code memory} engine. */
   public static Builder builder() {
     return new Builder();
   }
 
-  /** Returns the client URL of each member, running or not. The URLs never change. */
+  /** Returns the client URL of every member, whether running or not. The URLs never change. */
   public List<URI> clientUrls() {
     return members.stream().map(ClusterMember::clientUrl).toList();
   }
 
-  /** Returns the {@link #clientUrls} separated by commas, as etcdctl and properties take them. */
+  /**
+   * Returns the {@link #clientUrls} as a comma-separated list, the format used by etcdctl and in
+   * properties.
+   */
   public String endpoints() {
     return clientUrls().stream().map(URI::toString).collect(Collectors.joining(","));
   }
 
-  /** Returns the members, running or not, in the order of {@link #clientUrls}. */
+  /** Returns all members, whether running or not, in the same order as {@link #clientUrls}. */
   public List<ClusterMember> members() {
     return members;
   }
 
   /**
-   * Returns a member by its place in {@link #members}.
+   * Returns the member at the given position in {@link #members}.
    *
-   * @param index from 0
+   * @param index the zero-based index
    * @throws IndexOutOfBoundsException if there is no such member
    */
   public ClusterMember member(int index) {
@@ -100,67 +103,70 @@ public final class MooringCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until the members of the majority serve and follow one of them, and returns that one. A
-   * former leader that is paused or cut off is never returned.
+   * Waits until the members in the majority are serving and agree on one of them as the leader, and
+   * returns that leader. Never returns a former leader that is paused or partitioned.
    */
   public ClusterMember leader() {
     return members.get(control.leader());
   }
 
-  /** Returns all members but the {@link #leader}, running or not. */
+  /** Returns all members except the {@link #leader}, whether running or not. */
   public List<ClusterMember> followers() {
     ClusterMember leader = leader();
     return members.stream().filter(member -> !member.equals(leader)).toList();
   }
 
   /**
-   * Lets time pass at once for leases, health checks, auth tokens and automatic compaction. Returns
-   * when the leases that ran out are gone, with their keys, and the checks that were due have set
-   * their statuses, on all members of the majority. The others learn it when they are back.
+   * Instantly advances the clock for leases, health checks, auth tokens and automatic compaction.
+   * When this method returns, on every member in the majority, expired leases and their keys have
+   * been deleted, and the checks that became due have updated their statuses. The other members
+   * catch up when they rejoin.
    *
-   * <p>Clients get no chance to renew in that time, so a lease that is being kept alive expires
-   * too, if its TTL is shorter. Elections and the timeouts of requests go by the real clock.
+   * <p>Clients have no chance to renew during the skipped time, so even a lease that is being kept
+   * alive expires if its TTL is shorter than {@code time}. Elections and request timeouts use the
+   * real clock.
    *
-   * @throws IllegalArgumentException if the time is negative, or all calls together exceed 100
-   *     years
+   * @throws IllegalArgumentException if {@code time} is negative, or the total of all calls exceeds
+   *     100 years
    */
   public void advance(Duration time) {
     control.advance(Objects.requireNonNull(time, "time"));
   }
 
   /**
-   * Prepares the cluster for the next test. It ends all faults, restarts the members that are down,
-   * deletes all keys, leases and alarms, compacts the history, and restores the users of the
-   * builder. Clients stay connected and their watchers see the deletes. The revision goes on from
-   * where it was.
+   * Prepares the cluster for the next test. This clears all faults, restarts any members that are
+   * down, deletes all keys, leases and alarms, compacts the history, and restores the users defined
+   * on the builder. Clients stay connected, and their watchers see the deletes. The revision
+   * continues from its current value.
    *
-   * <p>It closes the registrations that Mooring's Java clients in this JVM have made in the
-   * cluster, which would otherwise return. Two kinds stay open: that of a Spring application
-   * itself, and those made outside the tests of a {@link MooringExtension}, as in a BeforeAll
-   * method.
+   * <p>It also closes the registrations that Mooring's Java clients in this JVM have made in the
+   * cluster, because the clients would otherwise recreate them. Two kinds stay open: a Spring
+   * application's own registration, and registrations made outside the tests of a {@link
+   * MooringExtension}, such as in a {@code BeforeAll} method.
    *
    * <p>If a test has changed the membership through the API, or a member has failed, the cluster is
-   * instead founded again at the same URLs, and its revision begins at 1. Clients that watch or
-   * cache must then be created anew.
+   * instead bootstrapped again at the same URLs, and its revision restarts at 1. Clients that watch
+   * or cache must then be recreated.
    */
   public void reset() {
-    // Their clients may be able to finish only when the faults have ended.
+    // Wait only after the reset, because the clients may be unable to finish until the faults are
+    // cleared.
     CompletableFuture<Void> stubsClosed = stubs.closeAll();
     control.reset();
     stubsClosed.join();
   }
 
-  /** Says whether a test is running, whose registrations the next reset closes. */
+  /** Sets whether a test is running. The next reset closes the registrations made during a test. */
   void setInTest(boolean inTest) {
     stubs.collect(inTest);
   }
 
   /**
-   * Cuts the network between the given members and all others, in both directions. Clients still
-   * reach every member. A further call cuts off a further group, and a member that restarts stays
-   * in its group.
+   * Partitions the given members from all others, in both directions. Clients can still reach every
+   * member. Each additional call splits off another group, and a member that restarts stays in its
+   * group.
    *
-   * @throws IllegalArgumentException if no member is given, or one of another cluster
+   * @throws IllegalArgumentException if no member is given, or one belongs to another cluster
    */
   public void partition(ClusterMember... side) {
     if (side.length == 0) {
@@ -176,18 +182,21 @@ public final class MooringCluster implements AutoCloseable {
     control.partition(indexes);
   }
 
-  /** Ends all partitions. It does not wait for the members to agree; {@link #leader} does. */
+  /**
+   * Heals all partitions. This does not wait for the members to agree on a leader; call {@link
+   * #leader} for that.
+   */
   public void heal() {
     control.heal();
   }
 
-  /** Closes all connections of clients, as {@link ClusterMember#dropConnections} does for one. */
+  /** Closes all client connections to every member. See {@link ClusterMember#dropConnections}. */
   public void dropConnections() {
     members.forEach(ClusterMember::dropConnections);
   }
 
   /**
-   * Compacts the history up to the current revision, on all members of the majority. Reads and
+   * Compacts the history up to the current revision on every member in the majority. Reads and
    * watches of older revisions then fail.
    *
    * @return the current revision
@@ -197,7 +206,7 @@ public final class MooringCluster implements AutoCloseable {
   }
 
   /**
-   * Returns what a client needs for TLS, with a client certificate of the user {@code root}.
+   * Returns the TLS files for a client, with a client certificate for the {@code root} user.
    *
    * @throws IllegalStateException if the cluster was built without TLS
    */
@@ -206,9 +215,9 @@ public final class MooringCluster implements AutoCloseable {
   }
 
   /**
-   * Returns what a client needs for TLS, with a client certificate of a user.
+   * Returns the TLS files for a client, with a client certificate for the given user.
    *
-   * @param user the common name of the certificate; the user need not exist
+   * @param user the certificate's common name; the user does not have to exist
    * @throws IllegalStateException if the cluster was built without TLS
    */
   public ClientCertificates certificates(String user) {
@@ -216,15 +225,17 @@ public final class MooringCluster implements AutoCloseable {
   }
 
   /**
-   * Returns the latest 5,000 lines that the members have logged, and between them the faults that
-   * the test has injected. Works after {@link #close}, too. The text is for people to read: its
+   * Returns the last 5,000 lines of the members' server logs, interleaved with the faults that the
+   * test injected. This also works after {@link #close}. The text is meant for humans, and its
    * format may change.
    */
   public String logs() {
     return handle.logs(line -> true);
   }
 
-  /** Ends the members, frees their ports and deletes their files. A second call has no effect. */
+  /**
+   * Stops the members, frees their ports and deletes their files. Subsequent calls have no effect.
+   */
   @Override
   public void close() {
     stubs.close();
@@ -244,14 +255,14 @@ public final class MooringCluster implements AutoCloseable {
   }
 
   /**
-   * Collects the settings of a cluster, and starts any number of such clusters. Not thread-safe.
-   * Its methods throw {@link IllegalArgumentException} for a value that is out of range.
+   * Configures a cluster, and can start any number of clusters with that configuration. Not
+   * thread-safe. Its methods throw {@link IllegalArgumentException} for out-of-range values.
    */
   public static final class Builder {
 
     private static final int MAX_MEMBERS = 9;
 
-    /** The kit cannot find its members, or restart them, unless it chooses these itself. */
+    /** The test kit must set these itself in order to find and restart its members. */
     private static final Set<String> RESERVED_FLAGS =
         Set.of(
             "name",
@@ -273,7 +284,7 @@ public final class MooringCluster implements AutoCloseable {
 
     private Builder() {}
 
-    /** Returns a builder that later changes of this one do not reach. */
+    /** Returns a copy that is unaffected by later changes to this builder. */
     Builder copy() {
       Builder copy = new Builder();
       copy.flags.putAll(flags);
@@ -287,9 +298,9 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     /**
-     * Sets the number of members; 1 by default.
+     * Sets the number of members. The default is 1.
      *
-     * @param count 1 to 9
+     * @param count from 1 to 9
      */
     public Builder members(int count) {
       if (count < 1 || count > MAX_MEMBERS) {
@@ -301,7 +312,7 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     /**
-     * Sets the storage engine of all members.
+     * Sets the storage engine for all members.
      *
      * @param name {@code memory} (the default), {@code lmdb} or {@code rocksdb}
      */
@@ -310,7 +321,8 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     /**
-     * Sets the heap from which each member sizes its buffers, caches and quota; 64 MiB by default.
+     * Sets the heap budget from which each member sizes its buffers, caches and quota. The default
+     * is 64 MiB.
      */
     public Builder memoryBudget(long bytes) {
       if (bytes <= 0) {
@@ -321,8 +333,8 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     /**
-     * Serves clients with TLS. Each cluster gets a CA of its own, see {@link
-     * MooringCluster#certificates()}. The certificate of the members names {@code 127.0.0.1} and
+     * Enables TLS for clients. Each cluster gets its own CA; see {@link
+     * MooringCluster#certificates()}. The members' certificate is valid for {@code 127.0.0.1} and
      * {@code localhost}.
      */
     public Builder tls() {
@@ -331,8 +343,8 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     /**
-     * Serves clients with TLS and demands a certificate of them. If there are {@link #user users},
-     * a client is logged in as the common name of its certificate.
+     * Enables TLS for clients and requires client certificates. If {@link #user users} are defined,
+     * a client is authenticated as the common name in its certificate.
      */
     public Builder mutualTls() {
       tls = ClusterSpec.Tls.MUTUAL;
@@ -340,28 +352,29 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     /**
-     * Lets each member answer DNS on a free port of {@code 127.0.0.1}, see {@link
-     * ClusterMember#dnsAddress}. With {@link #user users}, also set the flag {@code dns-prefixes}.
+     * Enables DNS on each member, on a free port on {@code 127.0.0.1}; see {@link
+     * ClusterMember#dnsAddress}. If {@link #user users} are defined, also set the {@code
+     * dns-prefixes} flag.
      */
     public Builder dns() {
       return flag("listen-dns", "127.0.0.1:0");
     }
 
-    /** Lets each member serve Eureka's clients, at {@link ClusterMember#eurekaUrl}. */
+    /** Enables the Eureka API on each member, at {@link ClusterMember#eurekaUrl}. */
     public Builder eureka() {
       return flag("listen-eureka", "127.0.0.1:0");
     }
 
     /**
-     * Lets each member serve Consul's clients, at {@link ClusterMember#consulUrl}. Checks other
-     * than those with a TTL also need {@link #healthChecks}.
+     * Enables the Consul API on each member, at {@link ClusterMember#consulUrl}. Checks other than
+     * TTL checks also require {@link #healthChecks}.
      */
     public Builder consul() {
       return flag("listen-consul", "127.0.0.1:0");
     }
 
     /**
-     * Lets the members probe instances on the loopback addresses, such as the servers of a test.
+     * Allows the members to probe instances on loopback addresses, such as a test's own servers.
      * {@link MooringCluster#advance} runs the probes that become due.
      */
     public Builder healthChecks() {
@@ -369,11 +382,13 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     /**
-     * Adds a user, and enables authentication. The user {@code root} may do everything; unless it
-     * is added, it exists without a password. Any other user has a role of its own name.
+     * Adds a user and enables authentication. The {@code root} user has full access, and exists
+     * without a password unless it is added explicitly. Every other user gets a role with the same
+     * name.
      *
      * @param password at most 72 bytes in UTF-8
-     * @param prefixes of the keys that the user may read and write; without any, all keys
+     * @param prefixes the key prefixes that the user may read and write; if none are given, all
+     *     keys
      */
     public Builder user(String name, String password, String... prefixes) {
       requireText(name, "the user name");
@@ -386,11 +401,11 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     /**
-     * Sets a flag of the server on all members. {@link #start} checks it. The kit's own defaults
-     * can be replaced: {@code unsafe-no-fsync=true} and {@code bcrypt-cost=4}. The flags for the
-     * names, URLs and data directories of the members cannot.
+     * Sets a server flag on all members. The flag is validated by {@link #start}. You can override
+     * the test kit's own defaults, {@code unsafe-no-fsync=true} and {@code bcrypt-cost=4}, but not
+     * the flags for member names, URLs and data directories.
      *
-     * @param name as on the command line, with or without the leading dashes
+     * @param name the command-line name, with or without the leading dashes
      */
     public Builder flag(String name, String value) {
       flags.put(flagName(name), Objects.requireNonNull(value, "value"));
@@ -398,9 +413,9 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     /**
-     * Sets a flag on one member, where it wins over {@link #flag(String, String)}.
+     * Sets a flag on one member, overriding {@link #flag(String, String)}.
      *
-     * @param member its index, from 0
+     * @param member the member's zero-based index
      */
     public Builder flag(int member, String name, String value) {
       memberFlags
@@ -410,11 +425,11 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     /**
-     * Runs the members in a JVM of their own, where they share neither heap nor agents with the
-     * test, and go on while a debugger suspends it. That JVM ends with the cluster, or with this
-     * one. Everything else works the same.
+     * Runs the members in a child JVM, where they share neither the heap nor agents with the test,
+     * and keep running while a debugger suspends the test. The child JVM exits when the cluster is
+     * closed or this JVM exits. Everything else works the same way.
      *
-     * @param jvmOptions for that JVM, such as {@code -Xmx1g}
+     * @param jvmOptions options for the child JVM, such as {@code -Xmx1g}
      */
     public Builder childProcess(String... jvmOptions) {
       childOptions = List.of(jvmOptions);
@@ -422,10 +437,12 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     /**
-     * Starts a cluster, and waits until all members serve. After a failure nothing is left running.
+     * Starts a cluster and waits until all members are serving. If this fails, nothing is left
+     * running.
      *
-     * @throws IllegalArgumentException if a flag is unknown or has a wrong value
-     * @throws IllegalStateException if a member cannot start; the message has the members' logs
+     * @throws IllegalArgumentException if a flag is unknown or has an invalid value
+     * @throws IllegalStateException if a member cannot start; the message includes the members'
+     *     logs
      */
     public MooringCluster start() {
       List<Map<String, String>> all = flagsByMember();

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.TestInstancePreDestroyCallback;
 
 /**
  * Manages a cluster for JUnit 5 or 6, and injects it into parameters of type {@link
- * MooringCluster}. A failed test prints what the members logged while it ran.
+ * MooringCluster}. If a test fails, the extension prints what the members logged during that test.
  *
  * <pre>
  * &#64;RegisterExtension
@@ -21,11 +21,11 @@ import org.junit.jupiter.api.extension.TestInstancePreDestroyCallback;
  *     MooringExtension.of(MooringCluster.builder().members(3).user("app", "secret"));
  * </pre>
  *
- * <p>In a static field, or in {@code ExtendWith} on a class, it has one cluster for the class and
- * {@linkplain MooringCluster#reset resets} it before each test, so these tests must not run
- * concurrently. The reset follows the constructor and precedes the BeforeEach methods. In an
- * instance field it has a new cluster for each test. The cluster starts when it is first asked for.
- * {@link MooringTest} is the short form.
+ * <p>When registered in a static field, or with {@code ExtendWith} on a class, the extension uses
+ * one cluster for the whole class and {@linkplain MooringCluster#reset resets} it before each test,
+ * so the tests must not run concurrently. The reset happens after the constructor and before the
+ * {@code BeforeEach} methods. When registered in an instance field, it uses a new cluster for each
+ * test. The cluster starts on first use. {@link MooringTest} is a shorthand for this extension.
  */
 public final class MooringExtension
     implements BeforeAllCallback,
@@ -40,7 +40,7 @@ public final class MooringExtension
 
   private static final String ENDPOINTS_PROPERTY = "mooring.endpoints";
 
-  /** The cluster of {@link #shared}. Guarded by the class. */
+  /** The cluster for {@link #shared}. Guarded by the class monitor. */
   private static @Nullable MooringCluster sharedCluster;
 
   /** Null for an extension that uses the shared cluster. */
@@ -49,12 +49,15 @@ public final class MooringExtension
   private final boolean resets;
   private @Nullable MooringCluster cluster;
 
-  /** The classes that are running with this extension: more than one if they are nested. */
+  /**
+   * The number of test classes currently running with this extension, which exceeds 1 for nested
+   * classes.
+   */
   private int openClasses;
 
   private boolean inTest;
 
-  /** Creates an extension for a cluster of one member, as {@code ExtendWith} does. */
+  /** Creates an extension for a single-member cluster. {@code ExtendWith} uses this constructor. */
   public MooringExtension() {
     this(MooringCluster.builder(), true);
   }
@@ -64,19 +67,22 @@ public final class MooringExtension
     this.resets = resets;
   }
 
-  /** Returns an extension for the cluster that a builder describes at this moment. */
+  /**
+   * Returns an extension for a cluster with the builder's current settings. Later changes to the
+   * builder have no effect on it.
+   */
   public static MooringExtension of(MooringCluster.Builder builder) {
     return new MooringExtension(builder.copy(), true);
   }
 
   /**
-   * Returns an extension for the cluster that all test classes of this JVM share, and sets the
-   * system property {@code mooring.endpoints} to its URL. The cluster has one member. The first
-   * call starts it, and it runs until the JVM exits.
+   * Returns an extension for the cluster shared by all test classes in this JVM, and sets the
+   * {@code mooring.endpoints} system property to its URL. The cluster has one member. It starts on
+   * the first call and runs until the JVM exits.
    *
-   * <p>This serves Spring Boot, which needs the property before it imports the configuration, and
-   * reuses an application context for several classes. Use it in a static field. The classes that
-   * share the cluster must not run concurrently.
+   * <p>This is intended for Spring Boot, which needs the property before it imports the
+   * configuration, and reuses an application context across test classes. Register the extension in
+   * a static field. Classes that share the cluster must not run concurrently.
    */
   public static MooringExtension shared() {
     System.setProperty(ENDPOINTS_PROPERTY, sharedCluster().endpoints());
@@ -92,16 +98,16 @@ public final class MooringExtension
   }
 
   /**
-   * Returns an extension like this one that does not reset its cluster, for an application that
-   * writes its keys once, when it starts.
+   * Returns a copy of this extension that does not reset its cluster between tests. Use it for an
+   * application that writes its keys only once, at startup.
    */
   public MooringExtension withoutReset() {
     return new MooringExtension(builder, false);
   }
 
   /**
-   * Returns the cluster, and starts it if need be. This serves code that cannot take a parameter,
-   * such as Spring's {@code DynamicPropertySource}. Any thread.
+   * Returns the cluster, starting it if necessary. This is for code that cannot take a parameter,
+   * such as Spring's {@code DynamicPropertySource}. Thread-safe.
    */
   public synchronized MooringCluster cluster() {
     if (builder == null) {
@@ -133,7 +139,7 @@ public final class MooringExtension
   public synchronized void afterEach(ExtensionContext context) {
     setInTest(false);
     FailureLogs logs = context.getStore(NAMESPACE).remove(this, FailureLogs.class);
-    if (logs != null) { // null if an earlier extension has failed in its beforeEach
+    if (logs != null) { // null if an earlier extension's beforeEach failed
       logs.end(context.getDisplayName(), context.getExecutionException().orElse(null));
     }
     closeUnlessInUse();
@@ -145,7 +151,10 @@ public final class MooringExtension
     closeUnlessInUse();
   }
 
-  /** A disabled test gets no afterEach, but its field initializers may have started the cluster. */
+  /**
+   * A disabled test gets no {@code afterEach} callback, but its field initializers may have started
+   * the cluster.
+   */
   @Override
   public synchronized void preDestroyTestInstance(ExtensionContext context) {
     closeUnlessInUse();

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * Gives a JUnit 5 or 6 test a cluster, as a parameter of type {@link MooringCluster} of its
- * constructor, its lifecycle methods and its test methods.
+ * Provides a cluster to a JUnit 5 or 6 test. The cluster is injected into {@link MooringCluster}
+ * parameters of the constructor, lifecycle methods and test methods.
  *
  * <pre>
  * &#64;MooringTest(members = 3)
@@ -24,9 +24,10 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * }
  * </pre>
  *
- * <p>The tests of an annotated class, nested ones too, share one cluster and run one at a time. It
- * is {@linkplain MooringCluster#reset reset} before each of them. An annotated method has a cluster
- * of its own. For users and the other settings of the builder, use {@link MooringExtension}.
+ * <p>The tests in an annotated class, including nested ones, share one cluster and run one at a
+ * time. The cluster is {@linkplain MooringCluster#reset reset} before each test. An annotated
+ * method gets its own cluster. To define users or other builder settings, use {@link
+ * MooringExtension}.
  */
 @Documented
 @Inherited
@@ -36,24 +37,24 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.SAME_THREAD)
 public @interface MooringTest {
 
-  /** The number of members, 1 to 9. */
+  /** The number of members, from 1 to 9. */
   int members() default 1;
 
   /** The storage engine: {@code memory}, {@code lmdb} or {@code rocksdb}. */
   String engine() default "memory";
 
-  /** Whether clients are served with {@linkplain MooringCluster.Builder#tls TLS}. */
+  /** Whether to enable {@linkplain MooringCluster.Builder#tls TLS} for clients. */
   boolean tls() default false;
 
-  /** Flags of the server, each as {@code name=value}. */
+  /** Server flags, each in the form {@code name=value}. */
   String[] flags() default {};
 
   /** Whether the members run in a {@linkplain MooringCluster.Builder#childProcess child JVM}. */
   boolean childProcess() default false;
 
   /**
-   * Whether the cluster is reset before each test. That also deletes what a BeforeAll method or a
-   * constructor wrote.
+   * Whether to reset the cluster before each test. A reset also deletes anything written by a
+   * {@code BeforeAll} method or a constructor.
    */
   boolean reset() default true;
 }

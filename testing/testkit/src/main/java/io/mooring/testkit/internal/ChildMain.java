@@ -9,20 +9,20 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 
-/** The child JVM of a cluster. It carries out the calls of {@link ChildServer}. */
+/** The entry point of a cluster's child JVM. It executes the calls sent by {@link ChildServer}. */
 public final class ChildMain {
 
   private ChildMain() {}
 
   /**
-   * Serves until the standard input ends, which it also does when the test's JVM is killed.
+   * Serves calls until standard input closes, which also happens if the test's JVM is killed.
    *
-   * @param arguments the path of the server's jar
+   * @param arguments the path of the server jar
    */
   public static void main(String[] arguments) throws IOException {
     Server server = new IsolatedServer(Path.of(arguments[0]));
     ChildProtocol parent = new ChildProtocol(System.in, System.out, line -> {});
-    // The members' threads would keep the JVM alive.
+    // Exit explicitly, because the members' threads would keep the JVM alive.
     Thread.currentThread()
         .setUncaughtExceptionHandler(
             (thread, e) -> {

@@ -17,20 +17,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages between a test and its child JVM, over the child's standard input and output. A JVM
- * may print there, too, so a message is a line with a mark, followed by URL-encoded {@link Words}.
+ * The protocol between a test and its child JVM, over the child's standard input and output. The
+ * JVM itself may also print there, so each message is a line that starts with a marker, followed by
+ * URL-encoded {@link Words}.
  *
- * <p>A call is the name of a method of {@code ClusterControl} and its arguments. Its reply is
- * {@link #RETURNED} and the result, or {@link #REFUSED} or {@link #FAILED} and a message.
+ * <p>A call consists of a {@code ClusterControl} method name and its arguments. The response is
+ * {@link #RETURNED} and the result, or {@link #REFUSED} or {@link #FAILED} and an error message.
  */
 final class ChildProtocol {
 
   static final String RETURNED = "returned";
 
-  /** Stands for an {@link IllegalArgumentException}. */
+  /** Represents an {@link IllegalArgumentException}. */
   static final String REFUSED = "refused";
 
-  /** Stands for an {@link IllegalStateException}. */
+  /** Represents an {@link IllegalStateException}. */
   static final String FAILED = "failed";
 
   private static final String MARK = "mooring-testkit: ";
@@ -40,9 +41,9 @@ final class ChildProtocol {
   private final Consumer<String> otherLines;
 
   /**
-   * Creates one end.
+   * Creates one end of the connection.
    *
-   * @param otherLines takes the lines that are no messages
+   * @param otherLines receives the lines that are not protocol messages
    */
   ChildProtocol(InputStream in, OutputStream out, Consumer<String> otherLines) {
     this.in = new BufferedReader(new InputStreamReader(in, UTF_8));
@@ -59,7 +60,7 @@ final class ChildProtocol {
     out.flush();
   }
 
-  /** Waits for the next message; returns null when the other end is gone. */
+  /** Waits for the next message. Returns null once the other end has closed. */
   @Nullable Iterator<String> receive() throws IOException {
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       if (line.startsWith(MARK)) {

@@ -14,14 +14,19 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a driver, and so all members of its cluster, in a child JVM: see {@link ChildMain}. */
+/**
+ * Runs a cluster's driver, and therefore all its members, in a child JVM. See {@link ChildMain}.
+ */
 final class ChildServer implements Server {
 
-  /** The start counts for more than the peak speed. Options of the user come later, and win. */
+  /**
+   * Startup time matters more than peak performance. The user's options come later and take
+   * precedence.
+   */
   private static final List<String> DEFAULT_OPTIONS =
       List.of("-XX:TieredStopAtLevel=1", "-XX:+ExitOnOutOfMemoryError");
 
-  /** These would bring the test's agents and debugger port into the child. */
+  /** These variables would pass the test's agents and debugger port on to the child. */
   private static final List<String> OPTION_VARIABLES =
       List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
 
@@ -35,7 +40,7 @@ final class ChildServer implements Server {
   /**
    * Starts the JVM.
    *
-   * @param directory that of the cluster; it takes the temporary files of the child, too
+   * @param directory the cluster's directory, which also holds the child's temporary files
    */
   ChildServer(Path serverJar, Path directory, List<String> jvmOptions) {
     List<String> command = new ArrayList<>();
@@ -70,7 +75,7 @@ final class ChildServer implements Server {
     };
   }
 
-  /** The child has nothing to save, and its files are deleted next. */
+  /** Kills the child, which has nothing to save because its files are about to be deleted. */
   @Override
   public void release() {
     process.destroyForcibly().onExit().join();
@@ -81,7 +86,7 @@ final class ChildServer implements Server {
       try {
         child.send(call);
       } catch (IOException e) {
-        // The child has exited; what it printed last says why.
+        // The child has exited. Its last output, read below, explains why.
       }
       Iterator<String> reply = child.receive();
       if (reply != null) {

@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The test's end of one cluster. It owns the cluster's directory and its {@link Server}, lets one
- * call through at a time, and keeps the logs once the cluster is closed. Any thread.
+ * The test's handle to one cluster. It owns the cluster's directory and {@link Server}, serializes
+ * calls, and retains the logs after the cluster is closed. Thread-safe.
  */
 public final class ClusterHandle {
 
@@ -28,7 +28,7 @@ public final class ClusterHandle {
   /** Null until the cluster is closed. */
   private @Nullable List<LogLine> finalLogs;
 
-  /** The lines up to this time were printed for a failed test. */
+  /** Lines up to this time have already been printed for a failed test. */
   private Instant shownUntil = Instant.MIN;
 
   private ClusterHandle(Path directory, Server server) {
@@ -43,10 +43,10 @@ public final class ClusterHandle {
   }
 
   /**
-   * Starts a cluster. After a failure nothing is left of it.
+   * Starts a cluster, and cleans up completely if that fails.
    *
-   * @param spec gets the directory of the cluster
-   * @param childOptions those of the child JVM; null to run the members in this one
+   * @param spec creates the spec from the cluster's directory
+   * @param childOptions the child JVM's options, or null to run the members in this JVM
    */
   public static ClusterHandle start(
       Function<Path, ClusterSpec> spec, @Nullable List<String> childOptions) {
@@ -92,25 +92,25 @@ public final class ClusterHandle {
     return members;
   }
 
-  /** Returns whether a member is running; none is in a closed cluster. */
+  /** Returns whether a member is running. Always false once the cluster is closed. */
   public synchronized boolean isRunning(int member) {
     return finalLogs == null && control.isRunning(member);
   }
 
-  /** Returns the lines that pass a filter, as text. */
+  /** Returns the log lines that match a filter, as text. */
   public synchronized String logs(Predicate<LogLine> filter) {
     List<LogLine> lines = finalLogs != null ? finalLogs : control.logs();
     return lines.stream().filter(filter).map(LogLine::text).collect(Collectors.joining());
   }
 
-  /** Returns the lines since a time, less those that an earlier call has returned. */
+  /** Returns the lines logged since the given time, excluding those returned by an earlier call. */
   synchronized String unshownLogs(Instant since) {
     Instant from = since.isAfter(shownUntil) ? since : shownUntil;
     shownUntil = Instant.now();
     return logs(line -> !line.time().isBefore(from));
   }
 
-  /** A second call has no effect. */
+  /** Closes the cluster. Subsequent calls have no effect. */
   public synchronized void close() {
     if (finalLogs != null) {
       return;

@@ -13,12 +13,15 @@ import org.jspecify.annotations.Nullable;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Prints, if a test fails, what the members logged while it ran. That covers every cluster that was
- * open in that time, also one that the test has started and closed itself. Any thread.
+ * Prints what the members logged during a test, if the test fails. This covers every cluster that
+ * was open during the test, including any that the test started and closed itself. Thread-safe.
  */
 public final class FailureLogs {
 
-  /** A test may start hundreds of clusters in turn; its failure concerns the last ones. */
+  /**
+   * A test may start hundreds of clusters in sequence, but only the last few are relevant to its
+   * failure.
+   */
   private static final int MAX_CLOSED = 3;
 
   /** Guards both sets, and {@link #closed} of each instance. */
@@ -32,7 +35,7 @@ public final class FailureLogs {
 
   private FailureLogs() {}
 
-  /** Marks the begin of a test. {@link #end} must follow. */
+  /** Marks the start of a test. The caller must call {@link #end} afterward. */
   public static FailureLogs record() {
     FailureLogs logs = new FailureLogs();
     synchronized (LOCK) {
@@ -50,7 +53,7 @@ public final class FailureLogs {
   static void closed(ClusterHandle cluster) {
     synchronized (LOCK) {
       if (!OPEN.remove(cluster)) {
-        return; // it never started, and its exception has the logs
+        return; // it never started, and its exception includes the logs
       }
       for (FailureLogs logs : RECORDING) {
         logs.closed.addLast(cluster);
@@ -64,7 +67,7 @@ public final class FailureLogs {
   /**
    * Marks the end of the test.
    *
-   * @param thrown by the test; null if it has passed
+   * @param thrown the test's exception, or null if it passed
    */
   public void end(String test, @Nullable Throwable thrown) {
     List<ClusterHandle> clusters = new ArrayList<>();

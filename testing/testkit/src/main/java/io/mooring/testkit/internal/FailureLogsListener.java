@@ -7,8 +7,8 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 
 /**
- * Shows the members' logs for failed tests that use no extension of the kit. The JUnit Platform
- * finds this class as a service.
+ * Prints the members' logs for failed tests that don't use the test kit's extensions. The JUnit
+ * Platform loads this class as a service.
  */
 public final class FailureLogsListener implements TestExecutionListener {
 

@@ -10,11 +10,11 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a driver in this JVM, in the {@link ServerLoader}.
+ * Runs a driver in this JVM, inside the {@link ServerLoader}.
  *
- * <p>Each call gets a new thread. The server and the threads that it starts thus have their own
- * context class loader, inherit no thread-locals of the test and leave none in its threads, and an
- * interrupt of the test cannot close one of their files.
+ * <p>Each call runs on a new thread. The server and its threads therefore have their own context
+ * class loader, neither inherit the test's thread-locals nor leave any on the test's threads, and
+ * cannot have a file closed by an interrupt of the test.
  */
 final class IsolatedServer implements Server {
 
@@ -33,7 +33,7 @@ final class IsolatedServer implements Server {
 
   @Override
   public void release() {
-    // The loader stays for the next cluster.
+    // The loader is kept for the next cluster.
   }
 
   private static <T> T onServerThread(ClassLoader loader, Callable<T> task) {

@@ -6,17 +6,18 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Rewrites a class file so that it uses the server's own copy of the system properties.
+ * Rewrites a class file to use the server's private copy of the system properties.
  *
- * <p>System properties belong to the whole JVM, so a class loader alone does not keep the test's
- * {@code io.netty.*} or {@code vertx.*} away from the server's Netty and Vert.x, nor theirs from
- * the test. The JDK's few static methods that access them have twins in {@link #TARGET}. This class
- * appends that name to the constant pool and points the references to those methods at it. No
- * instruction changes, so no bytecode library is needed. See JVMS §4.4 for the format.
+ * <p>System properties are JVM-wide, so a class loader alone cannot isolate the test's {@code
+ * io.netty.*} and {@code vertx.*} properties from those of the server's Netty and Vert.x, in either
+ * direction. Each of the few static JDK methods that access properties has a counterpart in {@link
+ * #TARGET}. This class appends that class name to the constant pool and redirects the method
+ * references to it. No instructions change, so no bytecode library is needed. See JVMS §4.4 for the
+ * format.
  */
 final class PropertyRedirect {
 
-  /** The class with the twins. */
+  /** The class that contains the replacement methods. */
   static final String TARGET = "io.mooring.testkit.internal.server.PrivateProperties";
 
   private static final List<Method> REDIRECTED =
@@ -40,7 +41,7 @@ final class PropertyRedirect {
 
   private final ByteBuffer file;
 
-  /** Where each entry of the pool begins; 0 for the indexes that have none. */
+  /** The offset of each constant pool entry, or 0 for unused indexes. */
   private final int[] offsets;
 
   private final int poolEnd;
@@ -59,7 +60,7 @@ final class PropertyRedirect {
     poolEnd = at;
   }
 
-  /** Returns the rewritten class file. It may change the given array. */
+  /** Returns the rewritten class file. May modify the given array. */
   static byte[] apply(byte[] classFile) {
     return new PropertyRedirect(classFile).rewrite();
   }
@@ -102,7 +103,7 @@ final class PropertyRedirect {
     return false;
   }
 
-  /** Returns the offset of the entry whose index is stored at an offset. */
+  /** Reads the constant pool index at {@code at}, and returns the offset of that entry. */
   private int follow(int at) {
     return offsets[file.getChar(at)];
   }

@@ -3,17 +3,17 @@ package io.mooring.testkit.internal;
 import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
-/** Where the driver of one cluster runs: in this JVM or in a child. One call at a time. */
+/** Hosts one cluster's driver, either in this JVM or in a child JVM. Calls must not overlap. */
 interface Server {
 
   /**
-   * Calls a method of the driver's {@code ClusterControl}.
+   * Calls a {@code ClusterControl} method on the driver.
    *
-   * @throws IllegalArgumentException if the driver has refused an argument
-   * @throws IllegalStateException for every other failure
+   * @throws IllegalArgumentException if the driver rejects an argument
+   * @throws IllegalStateException for any other failure
    */
   @Nullable Object call(Method method, Object[] arguments);
 
-  /** Frees what is left after the cluster was closed. */
+  /** Releases any remaining resources after the cluster has been closed. */
   void release();
 }

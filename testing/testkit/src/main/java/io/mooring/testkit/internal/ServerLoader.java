@@ -11,11 +11,12 @@ import java.util.jar.JarFile;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the server and its libraries apart from the test's. Its parent is the platform loader, so
- * it sees no class, service or configuration file of the test, with two exceptions: it shares the
- * package {@code bridge}, and it defines the package {@code server} from the kit's class files.
+ * Loads the server and its libraries in isolation from the test's. Its parent is the platform class
+ * loader, so it sees none of the test's classes, services or configuration files, with two
+ * exceptions: it shares the {@code bridge} package, and it defines the {@code server} package from
+ * the test kit's class files.
  *
- * <p>All clusters share one loader. That keeps the code warm, and native libraries are loaded once.
+ * <p>All clusters share one loader, which keeps the code warm and loads native libraries only once.
  */
 final class ServerLoader extends URLClassLoader {
 
@@ -28,7 +29,7 @@ final class ServerLoader extends URLClassLoader {
     registerAsParallelCapable();
   }
 
-  /** Open as long as the JVM runs. */
+  /** Stays open for the life of the JVM. */
   private final JarFile jar;
 
   private ServerLoader(Path serverJar) throws IOException {
@@ -36,7 +37,7 @@ final class ServerLoader extends URLClassLoader {
     jar = new JarFile(serverJar.toFile(), false, JarFile.OPEN_READ, Runtime.version());
   }
 
-  /** Returns the loader of this JVM. Native libraries are unpacked beside the jar. */
+  /** Returns this JVM's loader. Native libraries are unpacked next to the jar. */
   static synchronized ServerLoader of(Path serverJar) {
     if (instance == null) {
       try {
@@ -53,7 +54,7 @@ final class ServerLoader extends URLClassLoader {
     return instance;
   }
 
-  /** Returns the driver of a new cluster. */
+  /** Creates the driver for a new cluster. */
   ClusterControl newDriver() {
     try {
       return loadClass(DRIVER + "ClusterDriver")
@@ -65,7 +66,10 @@ final class ServerLoader extends URLClassLoader {
     }
   }
 
-  /** Most of a first start is class loading, and the parent would throw for each of these. */
+  /**
+   * Bypasses the parent for server classes. Class loading dominates the first startup, and the
+   * parent would throw an exception for each of them.
+   */
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
     if (!name.startsWith("io.") && !name.startsWith("com.google.")) {

@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Hands the registrations of Mooring's Java client to the {@link Stubs} of their cluster. Only that
- * client loads this class, so the kit works without it.
+ * Reports the Java client's registrations to their cluster's {@link Stubs}. Only the client loads
+ * this class, so the test kit works without the client.
  */
 public final class StubObserver implements RegistrationObserver {
 

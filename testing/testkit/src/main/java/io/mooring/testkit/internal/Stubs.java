@@ -10,8 +10,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * The open registrations that tests have made in one cluster with Mooring's Java client. Deleting
- * their keys is not enough for a reset, since the client writes them again. Thread-safe.
+ * Tracks the open registrations (stubs) that tests have made in one cluster with Mooring's Java
+ * client. A reset must close them, because the client would recreate any deleted keys. Thread-safe.
  */
 public final class Stubs implements AutoCloseable {
 
@@ -19,7 +19,10 @@ public final class Stubs implements AutoCloseable {
 
   private final List<URI> clientUrls;
 
-  /** How to close each registration. This class names no type of the client, which is optional. */
+  /**
+   * The close action for each registration. The client is an optional dependency, so this class
+   * references none of its types.
+   */
   private final Map<Object, Supplier<CompletableFuture<Void>>> closers = new HashMap<>();
 
   private boolean collecting = true;
@@ -28,7 +31,7 @@ public final class Stubs implements AutoCloseable {
     this.clientUrls = clientUrls;
   }
 
-  /** Begins to collect the registrations of the clients of a cluster. */
+  /** Starts tracking the registrations made by a cluster's clients. */
   public static Stubs of(List<URI> clientUrls) {
     Stubs stubs = new Stubs(clientUrls);
     OF_OPEN_CLUSTERS.add(stubs);
@@ -39,12 +42,15 @@ public final class Stubs implements AutoCloseable {
     return OF_OPEN_CLUSTERS;
   }
 
-  /** Says whether new registrations are stubs. Between tests they belong to a class's set-up. */
+  /**
+   * Sets whether new registrations are tracked as stubs. Those made between tests belong to a test
+   * class's setup.
+   */
   public synchronized void collect(boolean on) {
     collecting = on;
   }
 
-  /** Closes all stubs. The future completes when their clients have stopped writing them. */
+  /** Closes all stubs. The future completes once their clients have stopped writing them. */
   public CompletableFuture<Void> closeAll() {
     List<Supplier<CompletableFuture<Void>>> taken;
     synchronized (this) {
@@ -55,7 +61,7 @@ public final class Stubs implements AutoCloseable {
         taken.stream().map(Supplier::get).toArray(CompletableFuture<?>[]::new));
   }
 
-  /** Stops collecting, for a cluster that is closed. */
+  /** Stops tracking, because the cluster is closed. */
   @Override
   public void close() {
     OF_OPEN_CLUSTERS.remove(this);

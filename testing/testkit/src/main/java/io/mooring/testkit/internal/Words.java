@@ -15,9 +15,10 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Turns the values of the bridge into a flat list of strings, and back. A list or a map is its size
- * and its elements, a record is its components, and all else is its {@code toString}. The words
- * name no types: the reader takes them from the signature of the method.
+ * Encodes bridge values as a flat list of strings, called words, and decodes them. A list or map is
+ * encoded as its size followed by its elements, a record as its components, and anything else as
+ * its {@code toString}. The encoding has no type information; the reader takes the types from the
+ * method signature.
  */
 final class Words {
 
@@ -34,7 +35,7 @@ final class Words {
 
   private Words() {}
 
-  /** Appends the words of a value. */
+  /** Appends the encoding of a value. */
   static void write(Object value, List<String> words) {
     if (value instanceof List<?> list) {
       write(list.size(), words);
@@ -59,7 +60,7 @@ final class Words {
     }
   }
 
-  /** Consumes the words of a value. */
+  /** Decodes one value, consuming its words. */
   static Object read(Type type, Iterator<String> words) {
     if (type instanceof ParameterizedType collection) {
       Type[] parts = collection.getActualTypeArguments();
@@ -76,7 +77,7 @@ final class Words {
     return declared.isEnum() ? constant(declared, words.next()) : readRecord(declared, words);
   }
 
-  /** Consumes the words of several values. */
+  /** Decodes several values, consuming their words. */
   static Object[] read(Type[] types, Iterator<String> words) {
     Object[] values = new Object[types.length];
     for (int i = 0; i < types.length; i++) {

@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one directory of the kit below {@code java.io.tmpdir}: the unpacked server, its native
- * libraries, and a directory for each cluster. It is deleted when the JVM exits. A JVM that is
- * killed leaves it behind with its file {@code LOCK} unlocked, and the next one deletes it.
+ * The test kit's directory under {@code java.io.tmpdir}, which contains the unpacked server, its
+ * native libraries, and one subdirectory per cluster. It is deleted when the JVM exits. A killed
+ * JVM leaves it behind with its {@code LOCK} file unlocked, and the next JVM deletes it.
  */
 final class Workspace {
 
@@ -39,7 +39,7 @@ final class Workspace {
     this.lock = lock;
   }
 
-  /** Returns the workspace of this JVM; the first call unpacks the server. */
+  /** Returns this JVM's workspace. The first call unpacks the server. */
   static synchronized Workspace get() {
     if (instance == null) {
       Path temporary = Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath();
@@ -62,7 +62,7 @@ final class Workspace {
     Workspace workspace = new Workspace(directory, lock);
     Runtime.getRuntime().addShutdownHook(new Thread(workspace::deleteAtExit, "mooring-testkit"));
     lock.lock();
-    // The rename comes after the lock: LOCK never exists unlocked while this JVM lives.
+    // Rename only after locking, so that LOCK never exists unlocked while this JVM is running.
     Files.move(unlocked, directory.resolve(LOCK));
     deleteAbandoned(directory, ownPrefix);
     try (InputStream jar = Workspace.class.getResourceAsStream(SERVER_JAR)) {
@@ -74,7 +74,10 @@ final class Workspace {
     return workspace;
   }
 
-  /** {@link Files#copy} would take thousands of system calls for a file of this size. */
+  /**
+   * Copies in large chunks, because {@link Files#copy} would make thousands of system calls for a
+   * file this size.
+   */
   private static void copy(InputStream source, Path target) throws IOException {
     byte[] chunk = new byte[COPY_BYTES];
     try (OutputStream out = new FileOutputStream(target.toFile())) {
@@ -96,7 +99,7 @@ final class Workspace {
     }
   }
 
-  /** Deletes a directory and its content, as far as that is possible; the rest goes later. */
+  /** Deletes a directory tree on a best-effort basis. Anything that remains is deleted later. */
   static void delete(Path directory) {
     try (Stream<Path> below = Files.walk(directory)) {
       List<Path> deepestFirst = below.sorted(Comparator.reverseOrder()).toList();
@@ -105,11 +108,12 @@ final class Workspace {
           Files.deleteIfExists(file);
         }
       }
-      // LOCK goes last: without it no later JVM would finish the job.
+      // Delete LOCK last, because a later JVM finishes the cleanup only if it exists.
       Files.deleteIfExists(directory.resolve(LOCK));
       Files.delete(directory);
     } catch (IOException | UncheckedIOException e) {
-      // A member still writes there, the system keeps open files, or another JVM deletes it, too.
+      // A member is still writing there, the OS cannot delete open files, or another JVM is also
+      // deleting it.
     }
   }
 
@@ -117,13 +121,14 @@ final class Workspace {
     try (lock) {
       delete(directory);
     } catch (IOException e) {
-      // The lock ends with the process.
+      // The lock is released when the process exits.
     }
   }
 
   /**
-   * Skips the workspaces of this process, which has several if frameworks load the kit more than
-   * once: closing any channel to a file would release the process's lock on it.
+   * Deletes the workspaces left behind by other JVMs. This process's own are skipped, because
+   * closing any channel to a file would release the process's lock on it. A process has several
+   * workspaces if a framework loads the test kit more than once.
    */
   private static void deleteAbandoned(Path own, String ownPrefix) throws IOException {
     try (DirectoryStream<Path> all =

@@ -4,13 +4,13 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The operations on one cluster, as {@code MooringCluster} and {@code ClusterMember} document them.
- * A member is named by its index. Callers make one call at a time. Method names are unique, since a
- * call to a child process names its method.
+ * The operations on one cluster, as documented in {@code MooringCluster} and {@code ClusterMember}.
+ * Members are identified by index. Calls must not overlap. Methods must not be overloaded, because
+ * a call to a child process identifies its method by name.
  */
 public interface ClusterControl {
 
-  /** Starts the members. After a failure {@link #close} is still needed. */
+  /** Starts the members. {@link #close} must be called even if this fails. */
   List<MemberIdentity> start(ClusterSpec spec);
 
   int leader();
@@ -49,9 +49,9 @@ public interface ClusterControl {
 
   ClientCredentials credentials(String commonName);
 
-  /** Returns the latest lines of all members, the oldest first. */
+  /** Returns the latest log lines from all members, oldest first. */
   List<LogLine> logs();
 
-  /** Ends the members and frees their ports. Returns the final {@link #logs}. */
+  /** Stops the members and frees their ports. Returns the final {@link #logs}. */
   List<LogLine> close();
 }

@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the builder of a cluster has collected.
+ * The settings collected by a cluster's builder.
  *
- * @param directory an empty directory for the files of the cluster
- * @param flags those of each member, by their names without dashes
- * @param memoryBytes the budget of each member
+ * @param directory an empty directory for the cluster's files
+ * @param flags each member's flags, keyed by name without the leading dashes
+ * @param memoryBytes each member's memory budget
  */
 public record ClusterSpec(
     String directory,
@@ -25,9 +25,9 @@ public record ClusterSpec(
   }
 
   /**
-   * A user that exists from the start.
+   * A predefined user.
    *
-   * @param prefixes of the keys that it may read and write; none for all keys
+   * @param prefixes the key prefixes that the user may read and write; empty for all keys
    */
   public record User(String name, String password, List<String> prefixes) {}
 }

@@ -7,10 +7,10 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
 /**
- * One event in the log of a cluster.
+ * One event in a cluster's log.
  *
- * @param source the name of a member, or {@link #KIT}
- * @param message includes the stack trace, if there is one
+ * @param source a member's name, or {@link #KIT}
+ * @param message the message, including any stack trace
  */
 public record LogLine(Instant time, String source, String level, String message) {
 
@@ -20,7 +20,7 @@ public record LogLine(Instant time, String source, String level, String message)
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT);
 
-  /** Returns the line as it is shown, with its line separator. */
+  /** Formats the line for display, including the line separator. */
   public String text() {
     String at = TIME.format(LocalTime.ofInstant(time, ZoneId.systemDefault()));
     return String.format("%s %-3s %-5s %s%n", at, source, level, message);

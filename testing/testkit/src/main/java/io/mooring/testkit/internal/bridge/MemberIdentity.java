@@ -4,9 +4,9 @@ import java.net.URI;
 import java.util.Map;
 
 /**
- * What a member keeps for the life of its cluster.
+ * The attributes that a member keeps for the life of its cluster.
  *
- * @param listeners its flags that begin with {@code listen-}
+ * @param listeners the member's {@code listen-*} flags
  */
 public record MemberIdentity(
     String name, long id, URI clientUrl, URI peerUrl, Map<String, String> listeners) {}

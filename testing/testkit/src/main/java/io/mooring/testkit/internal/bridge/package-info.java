@@ -1,6 +1,9 @@
 /**
- * Internal: the only classes that the test and the server share. What crosses this bridge must be a
- * value that {@code Words} can encode, since the server may be in another process.
+ * The only classes shared by the test and the server. Start with {@link ClusterControl}. Every
+ * value that crosses this bridge must be encodable by {@code Words}, because the server may be in
+ * another process.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.testkit.internal.bridge;

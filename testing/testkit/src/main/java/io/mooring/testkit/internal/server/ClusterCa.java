@@ -13,7 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The CA of one cluster, and the PEM files of what it has issued. Belongs to the driver. */
+/** One cluster's CA, and the PEM files that it has issued. Confined to the driver. */
 final class ClusterCa {
 
   private static final Duration VALIDITY = Duration.ofDays(365);
@@ -22,7 +22,7 @@ final class ClusterCa {
   private final CertificateAuthority ca;
   private final Map<String, ClientCredentials> clients = new HashMap<>();
 
-  /** Makes the CA and the certificate of the members, in a new directory. */
+  /** Creates the CA and the members' certificate in a new directory. */
   ClusterCa(Path directory) {
     this.directory = directory;
     this.ca = CertificateAuthority.create("Mooring test CA", Instant.now(), VALIDITY);
@@ -37,7 +37,7 @@ final class ClusterCa {
     }
   }
 
-  /** Returns the flags of a member that serves TLS. */
+  /** Returns the flags that enable TLS on a member. */
   Map<String, String> flags(boolean mutual) {
     Map<String, String> flags = new HashMap<>();
     flags.put("cert-file", certificateFile("server").toString());
@@ -49,9 +49,9 @@ final class ClusterCa {
     return flags;
   }
 
-  /** Returns the certificate of a client; the same one for the same name. */
+  /** Returns the client certificate for a common name, issuing it on first use. */
   ClientCredentials client(String commonName) {
-    // A user's name may be any text, so it does not name the file.
+    // A user name can be any text, so it cannot be used as the file name.
     String file = "client-" + clients.size();
     return clients.computeIfAbsent(commonName, name -> issue(name, file));
   }

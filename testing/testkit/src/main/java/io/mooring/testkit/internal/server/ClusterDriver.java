@@ -24,14 +24,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out what a test asks of its cluster. One call at a time, on any thread. */
+/**
+ * Executes a test's operations on its cluster. Any thread may call it, but calls must not overlap.
+ */
 public final class ClusterDriver implements ClusterControl {
 
-  /** A test needs neither protection from power failures nor hashes that are slow to break. */
+  /** Tests need neither durability across power failures nor slow password hashes. */
   private static final Map<String, String> DEFAULT_FLAGS =
       Map.of("storage-engine", "memory", "unsafe-no-fsync", "true", "bcrypt-cost", "4");
 
-  /** The clocks of the members count nanoseconds in a long, which is enough for 292 years. */
+  /** The members' clocks count nanoseconds in a long, which overflows after 292 years. */
   private static final Duration MAX_TIME = Duration.ofDays(36_525);
 
   private static final int UDP_ATTEMPTS = 20;
@@ -43,7 +45,7 @@ public final class ClusterDriver implements ClusterControl {
   private Users users = new Users(List.of());
   private @Nullable ClusterCa ca;
 
-  /** The membership as it was founded. */
+  /** The membership at bootstrap. */
   private List<Member> founders = List.of();
 
   @Override
@@ -62,7 +64,7 @@ public final class ClusterDriver implements ClusterControl {
       initialCluster.add(nameOf(index) + "=" + peerUrls.get(index));
     }
     shared.put("initial-cluster", initialCluster.toString());
-    // The ids follow from the token. They must differ from those of earlier clusters on these
+    // IDs are derived from the token, and must differ from those of earlier clusters on the same
     // ports.
     shared.put("initial-cluster-token", String.valueOf(directory.getFileName()));
     for (int index = 0; index < peerUrls.size(); index++) {
@@ -91,7 +93,7 @@ public final class ClusterDriver implements ClusterControl {
     return port.url(scheme);
   }
 
-  /** Replaces port 0, so that the member keeps its port across restarts. */
+  /** Replaces port 0 with a reserved port, so that the member keeps it across restarts. */
   private String withPort(String address) {
     if (!address.endsWith(":0")) {
       return address;
@@ -105,7 +107,7 @@ public final class ClusterDriver implements ClusterControl {
     return address.substring(0, address.length() - 1) + port;
   }
 
-  /** Starts all members on empty directories. */
+  /** Bootstraps the cluster from empty data directories. */
   private void found() {
     members.all().forEach(MemberSlot::start);
     members.awaitServing(members.all());
@@ -191,7 +193,7 @@ public final class ClusterDriver implements ClusterControl {
     member.slowDisk(Duration.ZERO);
     member.fillDisk(false);
     if (members.majority().contains(member)) {
-      // The member would clear its alarm by itself, but only after a second.
+      // The member would clear its alarm automatically, but only after a second.
       List<AlarmMember> alarm = List.of(Store.noSpaceAlarm(member.id()));
       Proposals.run(members, "the alarm to clear", leader -> Store.clear(leader, alarm));
     }
@@ -235,7 +237,7 @@ public final class ClusterDriver implements ClusterControl {
     }
   }
 
-  /** Sets all clocks ahead, and waits for the effects. */
+  /** Advances all clocks and waits for the effects. */
   private void jump(MemberSlot leader, Duration time) {
     List<CompletableFuture<Long>> all =
         members.all().stream().map(member -> member.advance(time)).toList();
@@ -245,7 +247,7 @@ public final class ClusterDriver implements ClusterControl {
       throw new IllegalStateException(
           leader.name() + " lost leadership while time was advancing, which extends the leases");
     }
-    // A follower runs the health checks if the leader lacks their flag.
+    // A follower runs the health checks if they are not enabled on the leader.
     for (MemberSlot member : members.majority()) {
       members.await("the health checks", all.get(members.all().indexOf(member))::isDone);
     }
@@ -281,7 +283,7 @@ public final class ClusterDriver implements ClusterControl {
   }
 
   private void empty(Proposals leader) {
-    Store.clearAlarms(leader); // CORRUPT would refuse the deletes
+    Store.clearAlarms(leader); // a CORRUPT alarm would block the deletes
     Store.deleteKeys(leader);
     Store.revokeLeases(leader);
     if (leader.view().revision() > 1) {
@@ -320,7 +322,7 @@ public final class ClusterDriver implements ClusterControl {
 
   @Override
   public List<LogLine> close() {
-    List<LogLine> lines = log.lines(); // without the members' complaints about each other's end
+    List<LogLine> lines = log.lines(); // before members complain about losing their peers
     try {
       members.killAll();
     } finally {
@@ -329,7 +331,7 @@ public final class ClusterDriver implements ClusterControl {
     return lines;
   }
 
-  /** Records an action in the log, and returns the member that it concerns. */
+  /** Logs an action, and returns the member that it applies to. */
   private MemberSlot noted(String action, int index) {
     log.note(action + " " + nameOf(index));
     return members.get(index);

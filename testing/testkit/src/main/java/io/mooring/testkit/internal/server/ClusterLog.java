@@ -8,20 +8,23 @@ import java.util.Deque;
 import java.util.List;
 import org.slf4j.event.Level;
 
-/** The latest lines of all members of a cluster. Any thread. */
+/** The latest log lines from all members of a cluster. Thread-safe. */
 final class ClusterLog {
 
   private static final int MAX_LINES = 5_000;
 
   private final Deque<LogLine> lines = new ArrayDeque<>();
 
-  /** The part of one member. Its threads carry it as their tag, where {@link LogCapture} looks. */
+  /**
+   * One member's log source. The member's threads carry it as their tag, which {@link LogCapture}
+   * reads.
+   */
   record Source(ClusterLog log, String name, Level threshold) {
 
     /**
-     * Returns the source of a member.
+     * Creates a member's log source.
      *
-     * @param level the value of the flag {@code log-level}
+     * @param level the value of the {@code log-level} flag
      */
     static Source of(ClusterLog log, String name, String level) {
       Level threshold =

@@ -16,8 +16,8 @@ import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
 /**
- * The server's logging back end inside the kit. It prints nothing: a line goes to the {@link
- * ClusterLog} of the member whose thread has logged it.
+ * The server's logging backend inside the test kit. It prints nothing; each line goes to the {@link
+ * ClusterLog} of the member whose thread logged it.
  */
 public final class LogCapture implements SLF4JServiceProvider {
 
@@ -49,7 +49,7 @@ public final class LogCapture implements SLF4JServiceProvider {
     // There is nothing to configure.
   }
 
-  /** Returns a message, followed by the stack trace of its cause. */
+  /** Appends the cause's stack trace, if any, to a message. */
   static String withStackTrace(String message, @Nullable Throwable cause) {
     if (cause == null) {
       return message;
@@ -61,7 +61,7 @@ public final class LogCapture implements SLF4JServiceProvider {
 
   private static final class MemberLogger extends LegacyAbstractLogger {
 
-    /** Whether this is a logger of Mooring. Its libraries are heard from warnings upwards. */
+    /** Whether this is a Mooring logger. Library loggers report only warnings and errors. */
     private final boolean own;
 
     MemberLogger(String name) {

@@ -16,12 +16,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member across its restarts: its ports, its flags, and the faults that outlast a restart. Each
- * start makes a new {@link ControlledMember}. Belongs to the driver, except {@link #end}.
+ * One member across restarts: its ports, its flags, and the faults that survive a restart. Each
+ * start creates a new {@link ControlledMember}. Confined to the driver, except for {@link #end}.
  */
 final class MemberSlot {
 
-  /** Client loops of each member. A test has few clients, and threads cost time at each start. */
+  /** Client event loops per member. Tests have few clients, and each thread adds startup time. */
   private static final int EVENT_LOOPS = 1;
 
   private final String name;
@@ -38,14 +38,14 @@ final class MemberSlot {
   private boolean diskFull;
   private Set<Long> cutOff = Set.of();
 
-  /** The membership as the member knew it when it last ended; empty if it has not. */
+  /** The membership that the member knew when it last stopped. Empty if it has never stopped. */
   private List<Member> lastMembership = List.of();
 
-  /** What holds from one start to the next end. */
+  /** The state of one run of the member, from start to stop. */
   private static final class Life {
     final ControlledMember member;
 
-    /** Completes, with the reason, if the member cannot start or stops by itself. */
+    /** Completes with the cause if the member fails to start or stops unexpectedly. */
     final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
     boolean paused;
@@ -59,7 +59,7 @@ final class MemberSlot {
   /**
    * Prepares a member.
    *
-   * @param flags all but those for its own name and URLs
+   * @param flags all flags except those for the member's own name and URLs
    */
   MemberSlot(
       String name,
@@ -78,14 +78,14 @@ final class MemberSlot {
     this.flags.put("advertise-client-urls", clientUrl.toString());
     this.flags.put("listen-peer-urls", peerUrl.toString());
     this.flags.put("initial-advertise-peer-urls", peerUrl.toString());
-    String level = this.flags.remove("log-level"); // the kit is the member's logging back end
+    String level = this.flags.remove("log-level"); // the test kit is the logging backend
     this.log = ClusterLog.Source.of(clusterLog, name, level == null ? "info" : level);
   }
 
   /**
-   * Begins to start the member, which is down.
+   * Starts the member asynchronously. It must be down.
    *
-   * @throws IllegalArgumentException if a flag is wrong
+   * @throws IllegalArgumentException if a flag is invalid
    */
   void start() {
     Life next = new Life(flags, memoryBytes, log);
@@ -104,7 +104,7 @@ final class MemberSlot {
                 });
   }
 
-  /** Ends the member, if it is up, and waits until nothing of it is left. */
+  /** Stops the member if it is up, and waits until it has shut down completely. */
   void end(Consumer<ControlledMember> how) {
     Life ending = life;
     if (ending != null) {
@@ -118,7 +118,7 @@ final class MemberSlot {
     return name;
   }
 
-  /** Once the member has served. */
+  /** Returns the member ID, which is available once the member has served requests. */
   long id() {
     if (id == 0) {
       id = member().memberId();
@@ -132,7 +132,7 @@ final class MemberSlot {
     return new MemberIdentity(name, id(), clientUrl, peerUrl, Map.copyOf(listeners));
   }
 
-  /** Whether the member is starting or serving, paused or not. */
+  /** Returns whether the member is starting or serving, even if paused. */
   boolean isUp() {
     return life != null && !life.failure.isDone();
   }
@@ -145,12 +145,12 @@ final class MemberSlot {
     return life != null && life.paused;
   }
 
-  /** Why the member could not start or has stopped by itself; null if neither has happened. */
+  /** Returns why the member failed to start or stopped unexpectedly, or null if it did neither. */
   @Nullable Throwable failure() {
     return life == null ? null : life.failure.getNow(null);
   }
 
-  /** The member, which is up. */
+  /** Returns the member, which must be up. */
   ControlledMember member() {
     if (life == null) {
       throw new IllegalStateException(name + " is down");
@@ -163,8 +163,9 @@ final class MemberSlot {
   }
 
   /**
-   * The members as this one knows them, or knew them last; empty if it has never served. They lack
-   * names and client URLs, which each member publishes in its own time.
+   * Returns the membership as this member knows it or last knew it, or an empty list if it has
+   * never served. Names and client URLs are omitted, because each member publishes those
+   * asynchronously.
    */
   List<Member> membership() {
     try {
@@ -176,7 +177,7 @@ final class MemberSlot {
     }
   }
 
-  /** Forgets what the member knew, since its data is deleted. */
+  /** Clears the last known membership, because the member's data is being deleted. */
   void forgetMembership() {
     lastMembership = List.of();
   }
@@ -224,7 +225,7 @@ final class MemberSlot {
     diskFull = full;
   }
 
-  /** Sends nothing more to these members, and again to all others. */
+  /** Blocks messages to these members, and unblocks messages to all others. */
   void cut(Set<Long> memberIds) {
     if (life != null && !memberIds.equals(cutOff)) {
       life.member.cut(memberIds);
@@ -247,7 +248,7 @@ final class MemberSlot {
     return clockOffset;
   }
 
-  /** Ends the faults of a running member, and those that would return with a restart. */
+  /** Clears the running member's faults, and those that a restart would reapply. */
   void endFaults() {
     cut(Set.of());
     slowDisk(Duration.ZERO);

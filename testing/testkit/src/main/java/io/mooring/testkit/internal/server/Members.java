@@ -13,15 +13,18 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * The members of a cluster as a whole: who can reach whom, which of them form the majority, and
- * waiting until they agree. The kit knows every fault, so it can tell a cluster that will elect a
- * leader from one that cannot. Belongs to the driver.
+ * Tracks a cluster's members as a group: which can reach each other, and which form the majority.
+ * It also waits for them to agree. Because the test kit knows about every fault, it can tell
+ * whether the cluster is able to elect a leader. Confined to the driver.
  */
 final class Members {
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  /** A wait polls after this part of the time that it has lasted, and so ends that much late. */
+  /**
+   * The poll interval grows by the elapsed wait divided by this number, so a wait may overshoot by
+   * that fraction.
+   */
   private static final long POLL_PART = 32;
 
   private static final long MIN_POLL_NS = 200_000;
@@ -29,7 +32,10 @@ final class Members {
 
   private final List<MemberSlot> all = new ArrayList<>();
 
-  /** Members reach each other if their group is the same; without an entry it is 0. */
+  /**
+   * Each member's partition group, 0 by default. Only members in the same group can reach each
+   * other.
+   */
   private final Map<MemberSlot, Integer> groups = new HashMap<>();
 
   private int lastGroup;
@@ -72,7 +78,10 @@ final class Members {
     return groups.getOrDefault(member, 0);
   }
 
-  /** The members that run, are not paused and reach each other, if they are more than half. */
+  /**
+   * Returns the members that are up, unpaused and connected to each other, if they form a majority.
+   * Otherwise, returns an empty list.
+   */
   List<MemberSlot> majority() {
     return all.stream()
         .filter(member -> member.isUp() && !member.isPaused())
@@ -84,7 +93,10 @@ final class Members {
         .orElse(List.of());
   }
 
-  /** Waits until the majority serves and follows one of its members, and returns that one. */
+  /**
+   * Waits until the members in the majority are serving and agree on one of them as the leader, and
+   * returns that leader.
+   */
   MemberSlot awaitLeader() {
     List<MemberSlot> leader = new ArrayList<>(1);
     await(
@@ -101,7 +113,7 @@ final class Members {
 
   /**
    * Like {@link #awaitLeader}, but also waits until the leader has applied every acknowledged
-   * write. A follower can acknowledge one before the leader knows that it is committed.
+   * write. A follower can acknowledge a write before the leader knows that it is committed.
    */
   MemberSlot awaitCurrentLeader() {
     while (true) {
@@ -126,7 +138,10 @@ final class Members {
     return majority;
   }
 
-  /** A leader has applied all entries of earlier terms once it has applied one of its own. */
+  /**
+   * Once a leader has applied an entry from its own term, it has applied all entries from earlier
+   * terms.
+   */
   private static boolean isFollowed(MemberSlot leader, List<MemberSlot> majority) {
     long term = leader.member().term();
     return leader.view().appliedTerm() == term
@@ -135,7 +150,7 @@ final class Members {
             .allMatch(member -> member.leaderId() == leader.id() && member.term() == term);
   }
 
-  /** Waits until these members serve. */
+  /** Waits until these members are serving. */
   void awaitServing(List<MemberSlot> starting) {
     await(
         "startup",
@@ -151,7 +166,7 @@ final class Members {
         });
   }
 
-  /** Waits until all members of the majority have applied the log up to an index. */
+  /** Waits until every member in the majority has applied the Raft log up to {@code index}. */
   void awaitApplied(long index) {
     await(
         "index " + index + " on all members",
@@ -163,7 +178,7 @@ final class Members {
   /**
    * Waits for a condition.
    *
-   * @param what completes the sentence "waited for"
+   * @param what completes the phrase "waiting for" in the timeout message
    */
   void await(String what, BooleanSupplier condition) {
     long beginNs = System.nanoTime();
@@ -177,7 +192,7 @@ final class Members {
     }
   }
 
-  /** Kills all members at the same time, so that none begins an election for another. */
+  /** Kills all members concurrently, so that none starts an election after losing another. */
   void killAll() {
     CompletableFuture<?>[] ending =
         all.stream()

@@ -6,9 +6,9 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The system properties as the server and its libraries see them. Their class loader redirects each
- * access to the method of the same name here. Of the real properties they get only those that
- * describe the JVM and the machine.
+ * The system properties as seen by the server and its libraries. Their class loader redirects each
+ * property access to the method with the same name in this class. Only the real properties that
+ * describe the JVM and the machine are inherited.
  */
 public final class PrivateProperties {
 
@@ -20,9 +20,9 @@ public final class PrivateProperties {
   private PrivateProperties() {}
 
   /**
-   * Fills the properties, before any class of the server is loaded.
+   * Initializes the properties. Must be called before any server class is loaded.
    *
-   * @param temporary where libraries unpack their native code
+   * @param temporary the directory where libraries unpack their native code
    */
   public static void initialize(Path temporary) {
     Properties real = System.getProperties();
@@ -37,7 +37,7 @@ public final class PrivateProperties {
     }
     setProperty("slf4j.provider", PrivateProperties.class.getPackageName() + ".LogCapture");
     setProperty("slf4j.internal.verbosity", "WARN");
-    // The JDK's sockets start sooner than epoll, and newer JDKs warn about native code.
+    // The JDK's NIO transport starts faster than epoll, and newer JDKs warn about native code.
     setProperty("io.netty.transport.noNative", "true");
     setProperty("io.netty.leakDetection.level", "disabled");
     setProperty("io.netty.jfr.enabled", "false");

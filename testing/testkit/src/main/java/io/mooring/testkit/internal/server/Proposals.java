@@ -11,12 +11,13 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
- * Changes the replicated state from inside the leader. Such commands need no permission, so they
- * work whatever users and passwords a test has set, and no client is needed.
+ * Changes the replicated state by proposing commands directly on the leader. These commands bypass
+ * authorization, so they need no client and work regardless of the users and passwords that a test
+ * has set.
  */
 final class Proposals {
 
-  /** Well below what the leader's inbox takes. */
+  /** Well below the capacity of the leader's inbox. */
   private static final int BATCH = 256;
 
   private final Members members;
@@ -30,7 +31,7 @@ final class Proposals {
   /**
    * Makes a change, and waits until the majority has applied it.
    *
-   * @param change is repeated from its beginning if the leader changes meanwhile
+   * @param change retried from the beginning if the leader changes
    */
   static void run(Members members, String what, Consumer<Proposals> change) {
     members.await(
@@ -50,15 +51,16 @@ final class Proposals {
         });
   }
 
-  /** The leader's state, which includes every command that was proposed here. */
+  /** Returns the leader's state, which reflects every command proposed through this object. */
   View view() {
     return leader.view();
   }
 
   /**
-   * Proposes commands in their order, and waits for their outcomes.
+   * Proposes commands in order, and waits for their outcomes.
    *
-   * @param harmless refusals that only say that somebody else was faster
+   * @param harmless errors to ignore, because they only mean that someone else made the change
+   *     first
    */
   void propose(List<Command.Builder> commands, WireError... harmless) {
     for (int from = 0; from < commands.size(); from += BATCH) {

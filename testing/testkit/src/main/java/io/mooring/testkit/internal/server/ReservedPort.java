@@ -11,12 +11,12 @@ import java.net.Socket;
 import java.net.URI;
 
 /**
- * A free port that stays with its member while the member is down.
+ * A free port that stays reserved for its member while the member is down.
  *
- * <p>It is held by a socket that is bound but does not listen. The system then gives the port to no
- * program that asks for a free one, and to no outgoing connection; connections to it are refused,
- * as after a crash. Linux lets the member listen beside such a socket, since both have
- * SO_REUSEADDR. Other systems do not: there {@link FreePorts} keeps the port free for a minute.
+ * <p>The port is held by a socket that is bound but not listening. The OS then does not assign it
+ * to other processes or to outgoing connections, and connections to it are refused, as after a
+ * crash. Linux lets the member listen on the port anyway, because both sockets set SO_REUSEADDR.
+ * Other systems do not, so on those {@link FreePorts} keeps the port free for one minute instead.
  */
 final class ReservedPort {
 

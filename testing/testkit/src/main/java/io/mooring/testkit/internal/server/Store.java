@@ -11,10 +11,10 @@ import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.internalpb.Command;
 import java.util.List;
 
-/** What the kit does to keys, leases and alarms. Each step may be repeated. */
+/** The test kit's operations on keys, leases and alarms. Each is safe to retry. */
 final class Store {
 
-  /** As a key the lowest one; as the end of a range, no end. */
+  /** The lowest key. As a range end, it means that the range is unbounded. */
   static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private Store() {}

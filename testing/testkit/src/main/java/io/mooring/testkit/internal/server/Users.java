@@ -23,21 +23,24 @@ import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The users of the builder: it installs them, and restores them after a test has changed them. */
+/** Creates the users defined on the builder, and restores them after a test has changed them. */
 final class Users {
 
   private static final int MAX_PASSWORD_BYTES = 72;
 
-  /** The commands that lead from no users to those of the builder. */
+  /** The commands that create the builder's users, starting from none. */
   private final List<AuthCommand.Builder> install = new ArrayList<>();
 
-  /** Every change of users, roles or the switch changes this state. */
+  /**
+   * The auth state after the last installation. Any change to users, roles or whether
+   * authentication is enabled makes the current state differ.
+   */
   private @Nullable AuthState installed;
 
   /**
    * Hashes the passwords.
    *
-   * @throws IllegalArgumentException if one is too long
+   * @throws IllegalArgumentException if a password is too long
    */
   Users(List<User> users) {
     if (users.isEmpty()) {
@@ -58,7 +61,7 @@ final class Users {
     install.add(auth().setEnable(AuthEnableRequest.getDefaultInstance()));
   }
 
-  /** Adds a user, and a role of its name. */
+  /** Adds a user, and a role with the same name. */
   private void add(AuthUserAddRequest.Builder user) {
     String name = user.getName();
     install.add(auth().setUserAdd(user));
@@ -73,7 +76,7 @@ final class Users {
       keys.setKey(Store.ZERO).setRangeEnd(Store.ZERO);
     } else {
       byte[] end = prefix.getBytes(StandardCharsets.UTF_8);
-      end[end.length - 1]++; // UTF-8 has no byte 0xff
+      end[end.length - 1]++; // cannot overflow: UTF-8 never contains 0xff
       keys.setKey(ByteString.copyFromUtf8(prefix)).setRangeEnd(ByteString.copyFrom(end));
     }
     install.add(
@@ -82,7 +85,7 @@ final class Users {
                 AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(keys)));
   }
 
-  /** Restores the users. If they are unchanged it does nothing, so that tokens stay valid. */
+  /** Restores the users. Does nothing if they are unchanged, so that existing tokens stay valid. */
   void restore(Proposals leader) {
     AuthTable table = leader.view().auth();
     if (table.state().equals(installed)) {

@@ -1,6 +1,8 @@
 /**
- * Internal: the part of the kit that runs in the class loader of the server, and drives its
- * members. The class loader of the test cannot link these classes.
+ * The part of the test kit that runs in the server's class loader and drives the members. The
+ * test's class loader cannot link these classes. Start with {@link ClusterDriver}.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.testkit.internal.server;
