@@ -10,8 +10,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Changes single numbers of a configuration record, so that a test or simulation names only what
- * matters to it:
+ * Overrides individual numeric components of a configuration record, so that a test or simulation
+ * specifies only the ones it cares about:
  *
  * <pre>
  *   ConfigBuilder.from(RaftLimits.DEFAULT).with(RaftLimits::retainedBytes, 200).build()
@@ -19,7 +19,7 @@ import java.util.Map;
  */
 public final class ConfigBuilder<R extends Record> {
 
-  /** A method reference to the accessor of a number. */
+  /** A method reference to the accessor of a numeric component. */
   public interface Accessor<R> extends Serializable {
     long get(R config);
   }
@@ -40,8 +40,8 @@ public final class ConfigBuilder<R extends Record> {
     return this;
   }
 
-  /** Returns the changed record; its constructor checks the values as a whole. */
-  @SuppressWarnings("unchecked") // the constructor is that of the original's class
+  /** Returns the modified record, whose constructor validates all the values together. */
+  @SuppressWarnings("unchecked") // the constructor belongs to the original's class
   public R build() {
     RecordComponent[] components = original.getClass().getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];
@@ -67,7 +67,10 @@ public final class ConfigBuilder<R extends Record> {
     }
   }
 
-  /** A serializable method reference can be replaced by a description that names its method. */
+  /**
+   * Returns the name of the referenced method, which the serialized form of a method reference
+   * contains.
+   */
   private static String nameOf(Accessor<?> component) {
     try {
       Method replace = component.getClass().getDeclaredMethod("writeReplace");

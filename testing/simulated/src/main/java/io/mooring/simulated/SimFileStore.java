@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory directory that behaves like a disk behind a page cache. A write is pending until its
- * file is synced, and a name change until the directory is synced. {@link #crash} decides at random
- * which pending name changes and which 512-byte sectors of pending writes survive. Tests plan
- * faults through the public fields.
+ * file is synced, and a name change is pending until the directory is synced. {@link #crash}
+ * randomly decides which pending name changes, and which 512-byte sectors of pending writes,
+ * survive. Tests schedule faults through the public fields.
  */
 public final class SimFileStore implements FileStore {
 
@@ -31,11 +31,12 @@ public final class SimFileStore implements FileStore {
   private long syncs;
 
   /**
-   * The process crashes at this call, counted from 1. Chance decides whether the call takes effect.
+   * The number of the call, counting from 1, at which the process crashes. Whether that call takes
+   * effect is random.
    */
   public long crashAtCall = Long.MAX_VALUE;
 
-  /** This sync of a file or directory, counted from 1, fails with EIO. */
+  /** The number of the file or directory sync, counting from 1, that fails with EIO. */
   public long failSync = Long.MAX_VALUE;
 
   /** Number of deletions that fail with EIO before the next one succeeds. */
@@ -47,10 +48,10 @@ public final class SimFileStore implements FileStore {
   /** Capacity of the disk in bytes. */
   public long capacityBytes = Long.MAX_VALUE;
 
-  /** Whether the disk reports unlimited free space, as one with a quota for this user may do. */
+  /** Whether the disk reports unlimited free space, as a disk with per-user quotas may. */
   public boolean hidesCapacity;
 
-  /** Whether writes are cut short at random. */
+  /** Whether writes are randomly cut short. */
   public boolean shortWrites;
 
   /** Creates an empty disk. */
@@ -58,17 +59,19 @@ public final class SimFileStore implements FileStore {
     this.random = new SplittableRandom(seed);
   }
 
-  /** Returns the number of writes, name changes and syncs so far, to plan a crash. */
+  /**
+   * Returns the number of writes, name changes and syncs so far, for setting {@link #crashAtCall}.
+   */
   public long calls() {
     return calls;
   }
 
-  /** Returns the number of syncs so far, to plan a failure. */
+  /** Returns the number of syncs so far, for setting {@link #failSync}. */
   public long syncs() {
     return syncs;
   }
 
-  /** Returns the disk as a machine finds it after a power failure. */
+  /** Returns the disk as it would be after a power failure. */
   public SimFileStore crash() {
     SimFileStore image = new SimFileStore(random.nextLong());
     Map<String, Inode> found = new TreeMap<>(durableNames);
@@ -94,7 +97,7 @@ public final class SimFileStore implements FileStore {
     return image;
   }
 
-  // Direct access for tests that damage files.
+  // Direct access for tests that corrupt files.
 
   /** Returns a copy of a file's bytes. */
   public byte[] bytes(String name) {
@@ -218,7 +221,7 @@ public final class SimFileStore implements FileStore {
     }
   }
 
-  /** Returns the size of all files. */
+  /** Returns the total size of all files. */
   public long usedBytes() {
     return names.values().stream().mapToLong(inode -> inode.size).sum();
   }
@@ -260,7 +263,10 @@ public final class SimFileStore implements FileStore {
       pending.clear();
     }
 
-    /** After a failed sync the kernel gives pending writes up, so a second sync succeeds. */
+    /**
+     * Models a failed sync, after which the kernel discards the pending writes, so that a second
+     * sync succeeds.
+     */
     void dropPending(SplittableRandom random) {
       bytes = Arrays.copyOf(afterCrash(random).bytes, size);
       sync();
@@ -269,7 +275,7 @@ public final class SimFileStore implements FileStore {
     Inode afterCrash(SplittableRandom random) {
       byte[] kept = durable.clone();
       for (Write write : pending) {
-        // The disk keeps all of the write, nothing, or some of its sectors.
+        // The disk keeps all of the write, none of it, or some of its sectors.
         int fate = random.nextInt(3);
         int end = write.position + write.bytes.length;
         for (int at = write.position; at < end; ) {

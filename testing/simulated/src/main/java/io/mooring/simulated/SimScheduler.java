@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs event loops on one thread with a virtual clock. Each loop runs its own tasks in order, and
- * the scheduler picks the next loop at random. So the order of tasks across loops differs from seed
- * to seed and repeats exactly for the same seed. Each task advances the clock by {@code stepNs};
- * when no task is left, the clock jumps to the next timer. A loop's clock may drift, and a loop may
- * pause for a while or run slowly, like a thread that waits for a disk.
+ * the scheduler picks the next loop at random, so the interleaving varies between seeds but is
+ * exactly reproducible for each. Every task advances the clock by {@code stepNs}. When no task is
+ * ready, the clock jumps to the next timer. A loop's clock may drift, and a loop may pause or run
+ * slowly, like a thread that is waiting for a disk.
  */
 public final class SimScheduler {
 
@@ -32,7 +32,7 @@ public final class SimScheduler {
   private long sequence;
   private @Nullable SimLoop current;
 
-  /** Creates a scheduler whose random choices all follow from the seed. */
+  /** Creates a scheduler whose random choices all derive from the seed. */
   public SimScheduler(long seed) {
     this(seed, DEFAULT_STEP_NS);
   }
@@ -115,7 +115,7 @@ public final class SimScheduler {
     return (int) timers.stream().filter(timer -> !timer.canceled).count();
   }
 
-  /** Runs until a condition holds; throws after {@code maxSteps}, or if nothing is left to run. */
+  /** Runs until a condition holds. Throws after {@code maxSteps}, or if nothing is left to run. */
   public void runUntil(BooleanSupplier condition, long maxSteps) {
     for (long i = 0; !condition.getAsBoolean(); i++) {
       if (i == maxSteps || !step()) {
@@ -202,7 +202,7 @@ public final class SimScheduler {
       return originNs + nowNs + nowNs / 1_000_000 * driftPpm;
     }
 
-    /** Pauses the loop; tasks that arrive in the meantime wait. */
+    /** Pauses the loop. Tasks that arrive in the meantime are queued. */
     public void pause(long forNs) {
       pauseUntil(nowNs + forNs);
     }
@@ -212,13 +212,14 @@ public final class SimScheduler {
       pausedUntilNs = nowNs;
     }
 
-    /** Delays the start of each further task by the next value of {@code nextNs}. */
+    /** Delays the start of each subsequent task by the next value of {@code nextNs}. */
     public void slowDown(LongSupplier nextNs) {
       slownessNs = nextNs;
     }
 
     /**
-     * Offers the failures of tasks to a handler. A step throws those for which it returns false.
+     * Sets a handler for exceptions from tasks. If it returns false, {@link SimScheduler#step}
+     * rethrows the exception.
      */
     public void onFailure(Predicate<RuntimeException> handler) {
       failureHandler = handler;
@@ -244,7 +245,10 @@ public final class SimScheduler {
       return !tasks.isEmpty() && pausedUntilNs <= nowNs;
     }
 
-    /** Ends the loop as if its process died: it drops its waiting tasks and ignores new ones. */
+    /**
+     * Stops the loop as if its process had died: queued tasks are dropped, and new ones are
+     * ignored.
+     */
     public void kill() {
       dead = true;
       tasks.clear();

@@ -1,6 +1,6 @@
 /**
- * Simulated event loops, clocks and disks, on which the parts of a member run in unit tests and in
- * the simulator.
+ * Simulated event loops, clocks and disks, on which a member's components run in unit tests and in
+ * the simulator. Start with {@link io.mooring.simulated.SimScheduler}.
  *
  * <p>Internal: not a supported API.
  */

@@ -15,16 +15,16 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * A {@link Run} in which one member at a time is damaged, among all other faults. The damage must
- * be found and repaired, and then the run ends with the usual checks. Only the answers and the
- * state of a process with a {@link Flaw} are exempt from them.
+ * A {@link Run} that corrupts one member at a time, in addition to all the other faults. The
+ * corruption must be detected and repaired, after which the run ends with the usual checks. Only
+ * the responses and state of a process with a {@link Flaw} are exempt from those checks.
  */
 public final class DamageRun {
 
   private static final long FAULTS_NS = 15 * Settings.SECOND;
   private static final long TICK_NS = 200 * Settings.MS;
 
-  /** A checkpoint about every three seconds. */
+  /** Enough filler entries to reach a state hash checkpoint about every three seconds. */
   private static final int FILLERS_PER_TICK = StateHash.CHECKPOINT_ENTRIES / 16;
 
   private final World world;
@@ -40,8 +40,8 @@ public final class DamageRun {
   /**
    * Runs a seed.
    *
-   * @return how often each kind of event occurred
-   * @throws AssertionError if a rule was broken, with the end of the trace
+   * @return the number of times that each kind of event occurred
+   * @throws AssertionError if an invariant was violated; the message includes the end of the trace
    */
   public static Map<String, Integer> of(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
@@ -82,7 +82,10 @@ public final class DamageRun {
     }
   }
 
-  /** Whether snapshots have carried a divergence to all members, which then agree. */
+  /**
+   * Whether Raft snapshots have spread a diverged state to all members, which then agree with each
+   * other.
+   */
   private boolean isBeyondRepair() {
     return world.members().stream().allMatch(this::hasDiverged);
   }
@@ -162,7 +165,8 @@ public final class DamageRun {
         world.crash(member, random.nextBoolean());
       }
     } else if (calm && life.flaw != Flaw.NONE && random.nextInt(10) == 0) {
-      // Later writes or a snapshot may have undone the damage. A start then ends the exemption.
+      // Later writes or a Raft snapshot may have undone the corruption. If so, a restart ends the
+      // process's exemption from the checks.
       life.replica
           .scrubber()
           .verifyNow(life.peerLoop)
@@ -177,7 +181,8 @@ public final class DamageRun {
   }
 
   /**
-   * Whether all serving members can take more entries. One that lags for ever would have no vote.
+   * Whether all serving members are keeping up, so that more entries can be added. A member that
+   * always lags would never get a vote.
    */
   private boolean keepUp() {
     long leastIndex = world.reference.last().index() - StateHash.CHECKPOINT_ENTRIES;
@@ -193,7 +198,8 @@ public final class DamageRun {
   }
 
   /**
-   * Moves towards the next checkpoint, with the entries by which an older leader sends its hash.
+   * Advances the log toward the next state hash checkpoint. The fillers are the entries with which
+   * leaders of older releases published their hash.
    */
   private void advanceLog() {
     CheckState.Builder wrong =
@@ -205,7 +211,10 @@ public final class DamageRun {
     }
   }
 
-  /** Stands in for the join of an emptied member, which {@link MembershipRun} simulates. */
+  /**
+   * Replaces a member that is leaving. This stands in for an emptied member rejoining, which {@link
+   * MembershipRun} simulates.
+   */
   private void replaceMember() {
     MemberTable members = world.reference.members();
     for (Member member : world.members()) {
@@ -225,7 +234,10 @@ public final class DamageRun {
     }
   }
 
-  /** Acts as the operator for whom CORRUPT calls: deletes the wrong stores, and ends the alarm. */
+  /**
+   * Responds to a CORRUPT alarm as an operator would: deletes the diverged stores and disarms the
+   * alarm.
+   */
   private void resolveAlarm() {
     for (long memberId : world.reference.corruptMembers()) {
       world.count("no majority");
@@ -240,7 +252,7 @@ public final class DamageRun {
     }
   }
 
-  /** The next tick repeats what fails. */
+  /** Proposes a command on the leader, if there is one. If that fails, the next tick retries it. */
   private void propose(Command.Builder command) {
     Member leader = world.leader();
     Incarnation life = leader == null ? null : leader.life();

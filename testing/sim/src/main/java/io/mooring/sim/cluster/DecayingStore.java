@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** A simulated store whose rows can vanish or return to older values, as with a damaged page. */
+/**
+ * A simulated store whose rows can disappear or revert to older values, as they would on a corrupt
+ * page.
+ */
 final class DecayingStore implements OrderedStore {
 
   private static final List<Space> SPACES =
@@ -28,10 +31,11 @@ final class DecayingStore implements OrderedStore {
   }
 
   /**
-   * Damages a few neighbouring rows durably, without the engine. All records stay valid.
+   * Durably corrupts a few adjacent rows, bypassing the engine. Each remaining record is still
+   * valid on its own.
    *
-   * @param stale whether the rows return to their state at the last sync; otherwise they vanish
-   * @return false if the chosen space has no such rows
+   * @param stale whether the rows revert to their state at the last sync instead of disappearing
+   * @return false if the chosen space has no suitable rows
    */
   boolean damage(SplittableRandom random, boolean stale) {
     Space space = SPACES.get(random.nextInt(SPACES.size()));

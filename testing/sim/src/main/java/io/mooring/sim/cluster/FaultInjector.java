@@ -7,24 +7,25 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Injects random faults until it is ended: crashes, power failures, partitions, pauses, and disks
- * that fail, hang, slow down or fill.
+ * Injects random faults until it is stopped: crashes, power failures, partitions, pauses, and disks
+ * that fail, hang, slow down or fill up.
  */
 final class FaultInjector {
 
   private static final long PAUSE_NS = 600 * Settings.MS;
 
-  /** A machine that is moved or suspended. Its clock has jumped when it continues. */
+  /** Models a machine that is migrated or suspended, and whose clock has jumped when it resumes. */
   private static final long LONG_PAUSE_NS = 60 * Settings.SECOND;
 
   private static final long DOWN_NS = 8 * Settings.SECOND;
 
-  /** Enough for an election, if the other members are able to hold one. */
+  /** Long enough for an election, if the other members can hold one. */
   private static final long DEPOSE_NS = 2_500 * Settings.MS;
 
   /**
-   * Without appends, announced entries stay uncommitted. Without acknowledgements, followers commit
-   * long before the leader. Without heartbeat replies, only their requests can confirm the leader.
+   * Dropping appends leaves announced entries uncommitted. Dropping acknowledgements lets followers
+   * commit long before the leader. Dropping heartbeat responses leaves the followers' requests as
+   * the only way to confirm the leader.
    */
   private static final List<Message.Kind> DROPPED_KINDS =
       List.of(Message.Kind.APPEND_ENTRIES, Message.Kind.APPENDED, Message.Kind.HEARTBEAT_REPLY);
@@ -41,7 +42,10 @@ final class FaultInjector {
     this.loop = world.scheduler.loop("trouble");
   }
 
-  /** Some runs begin with a change of leaders alone, which other faults would mostly prevent. */
+  /**
+   * Starts injecting faults. Some runs begin with only a leader change, which other faults would
+   * usually prevent.
+   */
   void start() {
     if (world.settings.partitions() && random.nextInt(3) == 0) {
       loop.timer(DEPOSE_NS, this::depose);
@@ -71,14 +75,14 @@ final class FaultInjector {
     }
   }
 
-  /** Lets no further fault begin, and heals the network. */
+  /** Stops injecting new faults and heals the network. */
   void calm() {
     over = true;
     world.network.calm();
     world.transport.calm = true;
   }
 
-  /** Returns the time since which there has been no fault; in the future while they go on. */
+  /** Returns when the faults ended, or a time in the future if they have not ended yet. */
   long calmSinceNs() {
     return world.settings.hasFaults() || world.settings.fileCrashes() ? endedNs : 0;
   }
@@ -162,7 +166,7 @@ final class FaultInjector {
         Incarnation life = victim.life();
         if (settings.pauses() && life != null) {
           world.fault("pause");
-          life.clientLoop.pause(random.nextLong(PAUSE_NS)); // its queue of watch events overflows
+          life.clientLoop.pause(random.nextLong(PAUSE_NS)); // overflows its watch event queue
         }
       }
     }
@@ -247,8 +251,8 @@ final class FaultInjector {
   }
 
   /**
-   * Makes the disk of a member's log or engine hang: a write neither finishes nor fails, as on a
-   * cloud volume that moves to another path.
+   * Hangs the disk of a member's Raft log or engine. Writes neither complete nor fail, as on a
+   * cloud volume that is failing over to another path.
    */
   private void hang(Member victim) {
     Incarnation life = victim.life();
@@ -268,7 +272,7 @@ final class FaultInjector {
     }
   }
 
-  /** Makes each write to a member's log take up to two election timeouts for a while. */
+  /** Temporarily makes each write to a member's Raft log take up to two election timeouts. */
   private void slowDown(Member victim) {
     Incarnation life = victim.life();
     if (life == null) {
@@ -289,7 +293,7 @@ final class FaultInjector {
         });
   }
 
-  /** Leaves no room on the disk of a member's log, except for a few writes, until it is freed. */
+  /** Temporarily fills the disk of a member's Raft log, leaving room for only a few writes. */
   private void fill(Member victim) {
     if (victim.diskFull) {
       return;
@@ -310,11 +314,11 @@ final class FaultInjector {
     }
   }
 
-  // Faults at moments that chance alone seldom hits.
+  // Faults at moments that random timing rarely hits.
 
   /**
-   * Keeps a leader cut off until another one has committed. It then returns with entries that no
-   * other member has.
+   * Partitions the leader until a new leader has committed an entry. The old leader then rejoins
+   * with entries that no other member has.
    */
   private void depose() {
     Member leader = leader();
@@ -336,7 +340,7 @@ final class FaultInjector {
     loop.timer(Settings.MS, () -> keepIsolated(leader, term, untilNs));
   }
 
-  /** Restarts a member, sometimes, right after it has voted and before it writes again. */
+  /** Sometimes restarts a member right after it has sent a vote, before its next write. */
   void sends(Incarnation life, Message message) {
     boolean votes =
         message instanceof Message.VoteReply reply && reply.granted() && !reply.isPreVote();
@@ -352,7 +356,10 @@ final class FaultInjector {
     }
   }
 
-  /** Lets a member with a small heap lag once, and sends it a delete that it must refuse. */
+  /**
+   * Once a member with a small heap is serving, makes it lag once and sends it a delete that it
+   * must reject.
+   */
   void serves(Incarnation life) {
     if (!over && world.settings.hangs() && life.capacity.limitsDeletes()) {
       loop.timer(
@@ -365,7 +372,7 @@ final class FaultInjector {
     }
   }
 
-  /** Offers a member the same snapshot again later, as a sender does that got no answer. */
+  /** Later offers a member the same Raft snapshot again, like a sender that got no response. */
   void installed(Incarnation life, Message.InstallSnapshot snapshot) {
     life.peerLoop.timer(
         random.nextLong(2 * Settings.SECOND),
@@ -375,14 +382,14 @@ final class FaultInjector {
         });
   }
 
-  /** Lets a member crash, sometimes, in a file call of the switch to a repaired store. */
+  /** Sometimes crashes a member during a file operation while it switches to a repaired store. */
   void switchesStore(Member member) {
     if (!over && world.settings.crashes() && random.nextBoolean()) {
       member.disk.crashAtCall = member.disk.calls() + 1 + random.nextInt(40);
     }
   }
 
-  /** Kills the leader, sometimes, while another member loads a snapshot. */
+  /** Sometimes kills the leader while another member is loading a Raft snapshot. */
   void loads() {
     if (!over && world.settings.crashes() && random.nextInt(3) == 0) {
       loop.timer(
@@ -397,7 +404,7 @@ final class FaultInjector {
     }
   }
 
-  /** Returns a description of a member's state at the time of a fault. */
+  /** Describes a member's state at the time of a fault. */
   private String state(Member member) {
     Incarnation life = member.life();
     if (life == null) {

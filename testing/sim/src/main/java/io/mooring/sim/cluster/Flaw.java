@@ -1,10 +1,13 @@
 package io.mooring.sim.cluster;
 
-/** What the simulator has done to a store. Its member has to find that out by itself. */
+/**
+ * The kind of corruption that the simulator has injected into a store. The member has to detect it
+ * on its own.
+ */
 enum Flaw {
   NONE,
-  /** It holds what was written, but that may differ from the committed log. */
+  /** The store contains what was written, but that may differ from the committed log. */
   DIVERGED,
-  /** It may have lost data, and may diverge as a result. */
+  /** The store may have lost data, and may diverge as a result. */
   LOST_DATA
 }

@@ -11,22 +11,22 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Scripted faults for an idle cluster of three voters. Random faults rarely produce these
- * schedules, and a workload hides their effects.
+ * Scripted faults for an idle cluster with three voting members. Random faults rarely produce these
+ * schedules, and a workload would mask their effects.
  */
 final class IdleScenarios {
 
-  /** More than background tasks write during a scenario. */
+  /** More entries than the background tasks write during a scenario. */
   private static final int ENTRIES = 30;
 
   private static final int TTL_SECONDS = 2;
 
-  /** Enough for a write to the log, or a round of heartbeats. */
+  /** Long enough for a Raft log write or a round of heartbeats. */
   private static final long STEP_NS = 300 * Settings.MS;
 
   private static final long TIMEOUT_NS = 30 * Settings.SECOND;
 
-  /** Has no effect (L5), and is accepted by a full store. */
+  /** A command that has no effect (L5) and that even a full store accepts. */
   private static final Command NO_OP =
       Command.newBuilder().setExpireLeases(ExpireLeases.getDefaultInstance()).build();
 
@@ -68,8 +68,8 @@ final class IdleScenarios {
   }
 
   /**
-   * Lets announced entries become durable on the followers only after they have given up on the
-   * leader. The announcement must not count in the next term (R34).
+   * Makes announced entries durable on the followers only after they have given up on the leader.
+   * The announcement must not count in the next term (R34).
    */
   private void syncAnnouncedEntriesLate(Incarnation leader) {
     world.count("announcement durable after its term");
@@ -81,8 +81,9 @@ final class IdleScenarios {
   }
 
   /**
-   * Lets one lease run out while only the forwarded renewals of another confirm the leader. {@link
-   * RenewalInvariants} checks that it doesn't expire meanwhile.
+   * Lets one lease's TTL run out while the leader is confirmed only by the forwarded renewals of
+   * another lease. {@link RenewalInvariants} checks that the first lease is not expired during that
+   * time.
    */
   private void runOutWithoutHeartbeats() {
     List<Granted> leases = new ArrayList<>();
@@ -96,7 +97,7 @@ final class IdleScenarios {
     world.network.drop(Message.Kind.HEARTBEAT_REPLY);
     for (long ns = 0; ns < (TTL_SECONDS + 1) * Settings.SECOND; ns += STEP_NS) {
       world.members().forEach(leases.get(0)::renew);
-      propose(life(world.anyMember()), 1); // its acknowledgements keep the quorum active
+      propose(life(world.anyMember()), 1); // the acknowledgements keep the quorum active
     }
     world.network.heal();
   }
@@ -104,14 +105,17 @@ final class IdleScenarios {
   /** Proposes entries, and waits until the leader has announced them. */
   private void propose(Incarnation through, int entries) {
     for (int i = 0; i < entries; i++) {
-      // They time out before an election, or they would be proposed again.
+      // The proposals must time out before an election, or they would be proposed again.
       var unused =
           through.raft.propose(through.peerLoop, NO_OP, through.peerLoop.nowNs() + STEP_NS);
     }
     world.run(STEP_NS);
   }
 
-  /** Partitions the leader until another has committed, and waits for all members to follow. */
+  /**
+   * Partitions the leader until a new leader has committed an entry, and then waits until all
+   * members follow the new one.
+   */
   private void depose(Incarnation leader) {
     long term = leader.raft.status().term();
     world.network.heal();

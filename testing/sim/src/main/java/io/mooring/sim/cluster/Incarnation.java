@@ -85,8 +85,8 @@ final class Incarnation {
   final boolean previousRelease;
 
   /**
-   * Equal on every host, so that a seed has one outcome. Runs reach the limit of watchers, and
-   * about twenty writes are applied during a large delete.
+   * Has a fixed size, so that a seed gives the same result on every host. With these limits, runs
+   * reach the watcher limit, and about twenty writes are applied during a large delete.
    */
   private final MemoryLedger ledger =
       new MemoryLedger(
@@ -126,13 +126,16 @@ final class Incarnation {
   private ServiceFactory services;
   private boolean verified;
 
-  /** The founders of the cluster, if this process founds it. */
+  /** The initial members, if this process bootstraps the cluster. */
   private List<io.mooring.api.etcdserverpb.Member> founders = List.of();
 
-  /** Exempts its answers and its state from the checks. It stays, since reads outlive a store. */
+  /**
+   * Any flaw exempts this process's responses and state from the checks. It is kept when the store
+   * is replaced, because reads can outlive a store.
+   */
   Flaw flaw = Flaw.NONE;
 
-  /** Whether a flaw has led to another hash than that of the committed log. */
+  /** Whether a flaw has caused the state hash to differ from that of the committed log. */
   boolean diverged;
 
   private boolean altersNextPut;
@@ -163,10 +166,7 @@ final class Incarnation {
     readers = new SimulatedReaders(readerLoop, member.random);
   }
 
-  /**
-   * Opens the member's files and joins the cluster. A simulated crash of the disk may be thrown
-   * here.
-   */
+  /** Opens the member's files and joins the cluster. May throw a simulated disk crash. */
   void open() {
     world.trace.note(
         previousRelease ? "member %d starts with the previous release" : "member %d starts",
@@ -179,7 +179,7 @@ final class Incarnation {
     restored = new RestoredReplica(environment(engine), config());
     apply = restored.apply();
     deleteLoop.slowDown(() -> member.random.nextLong(Settings.MS << member.random.nextInt(10)));
-    // Writes, compactions and snapshots come between the steps of a verification.
+    // Lets writes, compactions and Raft snapshots interleave with the steps of a verification.
     verifyLoop.slowDown(() -> member.random.nextLong(100 * Settings.MS));
     checkOpenedState(apply.view());
     world.invariants.opened(this);
@@ -230,7 +230,7 @@ final class Incarnation {
     LeaseTiming leaseTiming =
         ConfigBuilder.from(LeaseTiming.of(Settings.SECOND))
             .with(LeaseTiming::checkpointNs, 3 * Settings.SECOND)
-            .with(LeaseTiming::checkpointTtlSeconds, 3) // the leases of a run are short
+            .with(LeaseTiming::checkpointTtlSeconds, 3) // simulated leases are short
             .build();
     int largeDeleteKeys = member.random.nextInt(3) == 0 ? 2 : 1;
     return new ReplicaConfig(
@@ -281,7 +281,10 @@ final class Incarnation {
     return Command.newBuilder().setFoundCluster(found).build();
   }
 
-  /** Some starts treat the store as a large one, which the scrubber verifies while it serves. */
+  /**
+   * Verifies the store at startup. Some startups treat the store as a large one, which the scrubber
+   * verifies while the member serves.
+   */
   private void verify(MvccEngine engine) {
     verified = member.verificationDue || world.injector.isOver() || member.random.nextBoolean();
     if (verified) {
@@ -292,7 +295,10 @@ final class Incarnation {
     }
   }
 
-  /** A store that has passed the verifier, and has the right hash, must pass all other checks. */
+  /**
+   * Checks the state found at startup. A store that passed verification and has the correct hash is
+   * no longer exempt, and must pass all other checks.
+   */
   private void checkOpenedState(View view) {
     if (flaw != Flaw.NONE && verified && world.reference.agrees(view)) {
       world.count("damage undone");
@@ -307,7 +313,7 @@ final class Incarnation {
 
   private void checkState(View view) {
     if (flaw == Flaw.NONE) {
-      flaw = member.engines.flaw; // a snapshot may have brought one
+      flaw = member.engines.flaw; // a Raft snapshot may have introduced one
     }
     if (flaw == Flaw.NONE) {
       world.reference.published(member.id, view);
@@ -339,7 +345,7 @@ final class Incarnation {
         .build();
   }
 
-  /** Creates the services that answer clients. */
+  /** Creates the client-facing services. */
   private void createServices(LeaderClient otherLeader) {
     services =
         new ServiceFactory(
@@ -355,7 +361,7 @@ final class Incarnation {
                 ledger.account(MemoryUse.WATCH_RESPONSES)),
             new SimpleTokens(
                 ledger.account(MemoryUse.TOKENS), raft, Long.MAX_VALUE, clientLoop::nowNs),
-            // Faults make thousands of requests slow, and the log of tests has no limit.
+            // Faults cause thousands of slow requests, and test logs have no size limit.
             new ServiceStats(new SlowRequests(Long.MAX_VALUE, Long.MAX_VALUE)));
     ServiceFactory.Core core = services.core(clientLoop);
     proposer = core.proposer();
@@ -363,12 +369,15 @@ final class Incarnation {
     lease = core.lease();
   }
 
-  /** No simulated client asks for the versions. */
+  /** Leaves the versions empty, because no simulated client asks for them. */
   private MemberInfo info() {
     return new MemberInfo(CLUSTER, member.id, "", "", "", member.engine.name());
   }
 
-  /** Sets the expiry guard so that the few leases of {@link Registry} begin a hold. */
+  /**
+   * Configures the expiry guard so that the few leases of {@link Registry} are enough to trigger
+   * it.
+   */
   private void enableGuard() {
     Settings.Guard guard = world.settings.guard();
     if (guard != Settings.Guard.OFF) {
@@ -378,7 +387,7 @@ final class Incarnation {
     }
   }
 
-  /** Returns limits so small that runs reach every one of them. */
+  /** Returns limits that are small enough for runs to reach all of them. */
   private WatchLimits watchLimits() {
     return ConfigBuilder.from(
             WatchLimits.of(Resources.PROCESS, ledger, 1 << 20, 5 * Settings.SECOND))
@@ -408,7 +417,7 @@ final class Incarnation {
     world.injector.serves(this);
   }
 
-  /** Verifies the store every few seconds, instead of once a day. */
+  /** Verifies the store every few seconds instead of once a day. */
   private void scrubLater() {
     peerLoop.timer(
         member.random.nextLong(MAX_SCRUB_INTERVAL_NS),
@@ -420,15 +429,14 @@ final class Incarnation {
         });
   }
 
-  /** Reads a part of a snapshot after a random time, so that its ranges overtake each other. */
+  /**
+   * Reads part of a Raft snapshot after a random delay, so that its ranges complete out of order.
+   */
   private void readRange(Runnable task) {
     readerLoop.timer(member.random.nextLong(Settings.MS), task);
   }
 
-  /**
-   * Makes the engine's state durable at random times, since a real engine chooses these times
-   * itself.
-   */
+  /** Syncs the engine at random times, because a real engine decides for itself when to sync. */
   private void syncLater() {
     applyLoop.timer(
         world.settings.syncNs() / 2 + member.random.nextLong(world.settings.syncNs()),
@@ -444,7 +452,7 @@ final class Incarnation {
         });
   }
 
-  /** Does the work of the threads of ordered engines, at random times. */
+  /** Runs the ordered engines' background work at random times. */
   private void writeLater() {
     if (member.engine != EngineKind.MEMORY) {
       engineLoop.timer(
@@ -456,7 +464,7 @@ final class Incarnation {
     }
   }
 
-  // Between consensus and the machine.
+  // Between Raft and the state machine.
 
   private void committed(Committed batch) {
     for (int i = 0; i < batch.entries().size(); i++) {
@@ -470,7 +478,10 @@ final class Incarnation {
     apply.apply(altersNextPut ? withAlteredPut(batch) : batch);
   }
 
-  /** Lets the machine write another value than the log has, as after a flipped bit in memory. */
+  /**
+   * Makes the state machine apply the next put with a different value than the one in the Raft log,
+   * as after a bit flip in memory.
+   */
   void diverge() {
     altersNextPut = true;
     flaw = Flaw.DIVERGED;
@@ -496,7 +507,7 @@ final class Incarnation {
     }
   }
 
-  /** Checks a view that the machine has published. */
+  /** Checks a view that the state machine has published. */
   void applied(View view) {
     world.trace.detail(
         "member %d applied %d, revision %d", member.id, view.appliedIndex(), view.revision());
@@ -512,7 +523,7 @@ final class Incarnation {
     }
   }
 
-  // The end.
+  // Failures and shutdown.
 
   private void fatal(String where, Throwable cause) {
     if (engineFails && cause instanceof EngineException && Damage.provenBy(cause) == null) {
@@ -523,7 +534,10 @@ final class Incarnation {
     }
   }
 
-  /** Takes the failure of a task if damage may explain it. The world handles those of disks. */
+  /**
+   * Handles a task's failure if corruption could explain it, and returns whether it did. {@link
+   * World} handles disk failures.
+   */
   private boolean failedByDamage(String where, RuntimeException failure) {
     boolean explained = flaw == Flaw.LOST_DATA && !(failure instanceof LogException);
     if (explained) {
@@ -555,7 +569,7 @@ final class Incarnation {
     ReferenceStore.that(snapshots == 0, "S14 engine snapshots left at " + who);
   }
 
-  /** Stops the process, as a signal does. A leader first hands over. */
+  /** Stops the process gracefully, as on a signal. A leader first transfers leadership. */
   Future<?> stop(Loop caller) {
     stopping = true;
     serving = false;
@@ -576,32 +590,32 @@ final class Incarnation {
   }
 
   /**
-   * Makes the log's disk hang for a while: a write neither finishes nor fails, and all other parts
-   * continue.
+   * Temporarily hangs the Raft log's disk. Writes neither complete nor fail, while everything else
+   * keeps running.
    */
   void hangDisk(long forNs) {
     logLoop.pause(forNs);
   }
 
-  /** Lets the disk of the engine hang, and with it every thread that reads or writes there. */
+  /** Temporarily hangs the engine's disk, and with it every thread that accesses that disk. */
   void hangEngine(long forNs) {
     List.of(engineLoop, applyLoop, deleteLoop, transferLoop, readerLoop)
         .forEach(loop -> loop.pause(forNs));
   }
 
-  /** Lets the next write of the engine fail, which must end the member. */
+  /** Makes the engine's next write fail, which must stop the member. */
   void failEngine() {
     engineFails = true;
     member.engines.failWrites(
         new EngineException(EngineException.Kind.IO, "simulated fault", null));
   }
 
-  /** Makes each write to the log take {@code writeNs} from now on. */
+  /** Makes each subsequent Raft log write take {@code writeNs}. */
   void slowDisk(long writeNs) {
     logLoop.slowDown(() -> writeNs);
   }
 
-  /** Lets each write to the log take as long as the settings say. */
+  /** Restores the Raft log write latency that the run's settings specify. */
   void usualDisk() {
     long mostNs = world.settings.diskNs();
     logLoop.slowDown(mostNs == 0 ? () -> 0 : () -> member.random.nextLong(mostNs));
@@ -628,8 +642,8 @@ final class Incarnation {
   }
 
   /**
-   * Forwards the reports that the engine makes on the simulator's thread, and failures. Other
-   * reports come from the engine's own thread, at times that differ from run to run.
+   * Forwards failures, and the notifications that the engine sends on the simulator's thread. The
+   * other notifications come from the engine's own thread, so their timing is not deterministic.
    */
   private final class Listener implements EngineListener {
     @Override

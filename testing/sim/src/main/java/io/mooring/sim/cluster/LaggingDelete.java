@@ -10,16 +10,19 @@ import io.mooring.sim.Calls;
 import io.mooring.sim.KeySpace;
 
 /**
- * Asks a member with a small heap to delete keys that it has not applied yet. The keys together are
- * larger than its heap, so it must catch up and refuse the delete (M16). A member that judged by
- * its own state would see an empty range, and admit it.
+ * Asks a member with a small heap to delete keys that it has not applied yet. The keys are too
+ * large for its heap in total, so it must catch up and reject the delete (M16). A member that
+ * relied on its own state would see an empty range and admit the delete.
  */
 final class LaggingDelete {
 
   private static final int KEYS = 4;
   private static final String PADDING = "-".repeat(SimulatedCapacity.SMALL_HEAP_BYTES / KEYS);
 
-  /** Long enough for the puts, and short enough that the delete is answered before its timeout. */
+  /**
+   * Long enough for the puts to complete, but short enough for the delete to get a response before
+   * it times out.
+   */
   private static final long LAG_NS = Settings.SECOND;
 
   private final World world;
@@ -33,7 +36,7 @@ final class LaggingDelete {
     this.prefix = "lagging/" + world.nowNs() + "/";
   }
 
-  /** Lets the member's engine hang, and meanwhile writes the keys through another member. */
+  /** Hangs the member's engine, and meanwhile writes the keys through another member. */
   void start() {
     world.fault("hung disk");
     world.trace.note(

@@ -23,9 +23,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the lease calls of all simulated clients, records their answers, and checks that no lease
- * gets less time than an answer has guaranteed. The checks use the simulator's time and allow for
- * the drift of members' clocks.
+ * Sends the lease requests of all simulated clients, records the responses, and checks that no
+ * lease gets less time than a response guaranteed. The checks use the simulator's clock and allow
+ * for the members' clock drift.
  */
 final class LeaseHistory {
 
@@ -35,20 +35,20 @@ final class LeaseHistory {
   private final List<Granted> all = new ArrayList<>();
   private long nextId = 1_000;
 
-  /** An answered grant or renewal. */
+  /** A grant or renewal that received a response. */
   private record Renewal(long askedNs, long ttlSeconds) {}
 
   LeaseHistory(World world) {
     this.world = world;
   }
 
-  /** Starts to check the checkpoints that leaders replicate. */
+  /** Starts periodically checking the lease checkpoints that leaders replicate. */
   void start() {
     all.forEach(Granted::checkReplicatedTtl);
     world.transport.loop.timer(CHECK_INTERVAL_NS, this::start);
   }
 
-  /** Asks any member for a lease; {@code granted} is called only if the grant is answered. */
+  /** Requests a lease from a random member. Calls {@code granted} only on a successful response. */
   void grant(long ttlSeconds, Consumer<Granted> granted) {
     LeaseGrantRequest request =
         LeaseGrantRequest.newBuilder().setID(nextId++).setTTL(ttlSeconds).build();
@@ -67,14 +67,14 @@ final class LeaseHistory {
         });
   }
 
-  /** Returns whether all leases have ended. */
+  /** Returns whether all leases have expired or been revoked. */
   boolean allGone() {
     return all.stream().allMatch(lease -> lease.goneNs() != null);
   }
 
   /**
-   * Checks each ended lease against its renewals: no renewal came after the end, and the lease did
-   * not expire too early.
+   * Checks each expired or revoked lease against its renewals: no renewal succeeded after the lease
+   * was gone, and the lease did not expire early.
    *
    * @return the number of expired leases
    */
@@ -90,7 +90,10 @@ final class LeaseHistory {
     return expired;
   }
 
-  /** Returns the earliest end of a lease that its responses allow; 0 if there was none. */
+  /**
+   * Returns the earliest time at which a lease may expire, given its responses; 0 if there were
+   * none.
+   */
   long earliestEndNs(long leaseId) {
     return all.stream()
         .filter(lease -> lease.id == leaseId)
@@ -99,13 +102,16 @@ final class LeaseHistory {
         .orElse(0);
   }
 
-  /** Returns the earliest end of a lease that a renewal allows, on the fastest clock. */
+  /**
+   * Returns the earliest time at which a lease may expire after a renewal, assuming the fastest
+   * clock.
+   */
   private long guaranteedNs(Renewal renewal) {
     long ttlNs = renewal.ttlSeconds * Settings.SECOND;
     return renewal.askedNs + ttlNs - ttlNs / 1_000_000 * world.settings.driftPpm();
   }
 
-  /** A lease whose grant has been answered. */
+  /** A lease whose grant has been acknowledged. */
   final class Granted {
 
     final long id;
@@ -118,12 +124,12 @@ final class LeaseHistory {
       this.id = id;
     }
 
-    /** Returns when the lease ended, or null if it exists. */
+    /** Returns when the lease expired or was revoked, or null if it still exists. */
     @Nullable Long goneNs() {
       return world.reference.leaseGoneNs(id);
     }
 
-    /** Returns when the last answered renewal was sent; 0 if there is only the grant. */
+    /** Returns when the last acknowledged renewal was sent; 0 if the lease was never renewed. */
     long lastRenewedNs() {
       return renewals.size() > 1 ? renewals.get(renewals.size() - 1).askedNs : 0;
     }
@@ -161,7 +167,7 @@ final class LeaseHistory {
           });
     }
 
-    /** Revokes the lease, and calls {@code done} whatever the answer is. */
+    /** Revokes the lease, and calls {@code done} regardless of the outcome. */
     void revoke(Runnable done) {
       revoked = true;
       LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
@@ -172,7 +178,7 @@ final class LeaseHistory {
           answer -> done.run());
     }
 
-    /** Revokes the lease again and again until it has ended. */
+    /** Retries revoking the lease until it is gone. */
     void release() {
       if (goneNs() == null) {
         revoke(() -> world.transport.loop.timer(100 * Settings.MS, this::release));
@@ -187,8 +193,9 @@ final class LeaseHistory {
     }
 
     /**
-     * Any member may become leader now, and would start the lease with its replicated TTL. So a TTL
-     * that is too short is a bug long before the lease ends, and whether or not leaders change.
+     * Checks that the replicated TTL covers the guaranteed time. Any member could become the leader
+     * now, and would restart the lease from that TTL. A TTL that is too short is therefore a bug
+     * long before the lease expires, even if the leader never changes.
      */
     private void checkReplicatedTtl() {
       Lease stored = world.reference.lease(id);
@@ -211,7 +218,7 @@ final class LeaseHistory {
     }
   }
 
-  /** A stream that ends with its first reply. */
+  /** A stream that closes after its first response. */
   private static final class OneReply implements ReplyStream {
     final Promise<ReplyBuffer> promise = Promise.promise();
 

@@ -18,7 +18,10 @@ final class LeaseHolder {
 
   private static final int TTL_SECONDS = 3;
 
-  /** Keys differ only after this prefix, which is longer than a key of LMDB and a disk sector. */
+  /**
+   * A key prefix that is longer than both LMDB's key size limit and a disk sector. The keys differ
+   * only after it.
+   */
   private static final String PREFIX = "held/" + "-".repeat(1_100);
 
   private final World world;
@@ -61,7 +64,10 @@ final class LeaseHolder {
     lease.revoke(() -> lease.renew(world.anyMember()));
   }
 
-  /** Deletes the keys of all leases, so that a lease ends while this delete is under way (L1). */
+  /**
+   * Deletes the keys of all leases, so that a lease can be revoked while this delete is in progress
+   * (L1).
+   */
   private void deleteAllKeys(Runnable sent) {
     DeleteRangeRequest request =
         DeleteRangeRequest.newBuilder()
@@ -86,7 +92,10 @@ final class LeaseHolder {
     world.transport.loop.timer(world.settings.delayNs(), sent);
   }
 
-  /** However far a member lags, it must count the keys that were committed before the request. */
+  /**
+   * Checks that an admitted delete fit in a small heap. However far a member lags, it must count
+   * the keys that were committed before the request.
+   */
   private void checkFitted(DeleteRangeResponse deleted, long committed) {
     long keys =
         deleted.getPrevKvsList().stream().filter(old -> old.getModRevision() <= committed).count();
@@ -96,7 +105,7 @@ final class LeaseHolder {
   }
 
   private void hold(Granted lease, int times) {
-    // Some renewals come at the moment in which the lease expires.
+    // Some renewals arrive just as the lease expires.
     long ttlNs = TTL_SECONDS * Settings.SECOND;
     boolean late = random.nextInt(4) == 0;
     world.transport.loop.timer(
@@ -117,7 +126,7 @@ final class LeaseHolder {
         });
   }
 
-  /** Proposes the expiry of a former leader, which has been delayed and must be ignored (L5). */
+  /** Proposes what looks like a delayed expiry from a former leader, which must be ignored (L5). */
   private void expireInOldTerm(Granted lease) {
     EntryId last = world.reference.last();
     ExpireLeases.Builder expiry =

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A client with long leases, which it renews only when a leader has replicated their remaining TTL.
- * Such a renewal needs an entry in the log. The client renews in bursts, and has leadership
- * transferred in the middle of each, so that these entries are proposed again in the next term.
+ * A client with long leases, which it renews only after a leader has checkpointed their remaining
+ * TTL. Such a renewal needs a Raft log entry. The client renews in bursts and triggers a leadership
+ * transfer in the middle of each, so that these entries are proposed again in the next term.
  */
 final class LongLeaseHolder {
 
@@ -42,7 +42,7 @@ final class LongLeaseHolder {
         });
   }
 
-  /** Revokes the leases, since a run would have to wait long for their expiry. */
+  /** Revokes the leases, because waiting for them to expire would take too long. */
   void stop() {
     stopped = true;
     leases.forEach(Granted::release);

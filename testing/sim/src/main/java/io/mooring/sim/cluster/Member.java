@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a member that survives its process: its disk, its engine directories, and a record of
- * the votes and acknowledgements that the process sent.
+ * The state of a member that outlives its process: its disk, its engine directories, and a record
+ * of the votes and acknowledgements that it has sent.
  */
 final class Member {
 
@@ -30,28 +30,31 @@ final class Member {
   /** The cluster's configuration when this member joined; null for an initial member. */
   final @Nullable Configuration joining;
 
-  /** The first entry of a founder whose cluster does not have the ids 1 to n; otherwise null. */
+  /**
+   * The bootstrap entry of an initial member whose cluster does not use the IDs 1 to n; otherwise
+   * null.
+   */
   @Nullable Command founding;
 
-  /** Gets the log at each start, before consensus does. */
+  /** Receives the Raft log at each startup, before Raft does. */
   Consumer<SegmentLog> onOpen = log -> {};
 
   SimFileStore disk;
   @Nullable Incarnation life;
 
-  /** Runs instead of {@link #life} while the member is marked. */
+  /** Runs instead of {@link #life} while the member is marked as corrupt. */
   private @Nullable RepairProcess repair;
 
-  /** The mark in its data directory. */
+  /** The corruption marker in the data directory. */
   @Nullable Damage mark;
 
-  /** Whether the simulator has damaged its log. */
+  /** Whether the simulator has corrupted the Raft log. */
   boolean logDamaged;
 
-  /** Whether a defect has requested a verification at the next start. */
+  /** Whether an unexplained failure has requested a verification at the next startup. */
   boolean verificationDue;
 
-  /** Whether its repair has found that it may give up its id. */
+  /** Whether the repair has established that the member may give up its ID. */
   boolean leaving;
 
   /** Highest term in any message that the member sent. */
@@ -73,19 +76,22 @@ final class Member {
   /** Highest index that the member ever passed to its state machine. */
   long appliedIndex;
 
-  /** Time to load a received snapshot, unless the settings ask for random times. */
+  /** Time to load a received Raft snapshot, unless the settings call for random times. */
   long loadingNs;
 
-  /** Whether the disk never has room for a snapshot; otherwise it sometimes lacks it. */
+  /**
+   * Whether the disk never has room for a Raft snapshot. Otherwise it is only occasionally too
+   * full.
+   */
   boolean refusesSnapshots;
 
-  /** Whether the log's disk is full. */
+  /** Whether the Raft log's disk is full. */
   boolean diskFull;
 
   /** Whether a restart is already scheduled. */
   boolean comesBack;
 
-  /** Whether the member was removed from the cluster for good. */
+  /** Whether the member was permanently removed from the cluster. */
   boolean buried;
 
   Member(World world, long id, Path root, @Nullable Configuration joining) {
@@ -108,18 +114,23 @@ final class Member {
     return new LogConfig(Incarnation.CLUSTER, id, bytes, bytes, random.split()::nextLong);
   }
 
-  /** Returns where the clock of a new process begins. Clocks of two processes are unrelated. */
+  /**
+   * Returns the clock origin for a new process. The clocks of different processes are unrelated.
+   */
   long nextClockOriginNs() {
     return random.nextLong(1_000 * DAY_NS);
   }
 
-  /** Returns the time that the next load of a received snapshot takes. */
+  /** Returns how long the next received Raft snapshot takes to load. */
   long nextLoadingNs() {
     long mostNs = world.settings.loadingNs();
     return mostNs == 0 || world.injector.isOver() ? loadingNs : random.nextLong(mostNs);
   }
 
-  /** Holds this disk to the votes and acknowledgements that another has sent under the same id. */
+  /**
+   * Makes this disk accountable for the votes and acknowledgements that {@code other} sent under
+   * the same ID.
+   */
   void answerFor(Member other) {
     votedTerm = other.votedTerm;
     votedFor = other.votedFor;
@@ -136,7 +147,7 @@ final class Member {
     return life != null || repair != null;
   }
 
-  /** Whether its store or its process has a flaw. */
+  /** Whether the member's store or process has a flaw. */
   boolean hasFlaw() {
     return engines.flaw != Flaw.NONE || (life != null && life.flaw != Flaw.NONE);
   }
@@ -145,7 +156,10 @@ final class Member {
     return PeerGreeting.newBuilder().setFrom(id).build();
   }
 
-  /** Returns where a snapshot with this term arrives, or null if it is refused. */
+  /**
+   * Returns the receiver for a Raft snapshot with the given term, or null if the snapshot is
+   * rejected.
+   */
   Transmission.@Nullable Receiver receiver(long term) {
     if (repair != null) {
       return repair.receiver;
@@ -155,7 +169,7 @@ final class Member {
         : new Transmission.Receiver(this, life.peerLoop, life.replica.snapshots().sink());
   }
 
-  /** Starts a process on the present content of the disk. */
+  /** Starts a process from the current contents of the disk. */
   void start() {
     ReferenceStore.that(!up() && !buried, "started twice");
     if (world.settings.fileCrashes() && !world.injector.isOver() && random.nextInt(3) == 0) {
@@ -184,7 +198,7 @@ final class Member {
     world.network.died(this);
   }
 
-  /** Cleans up after a process that stopped in the normal way. */
+  /** Cleans up after a graceful shutdown. */
   void stopped() {
     if (up()) {
       endProcess();
@@ -196,7 +210,7 @@ final class Member {
   /**
    * Kills the process.
    *
-   * @param powerLoss whether data that its disk has not synced is lost, too
+   * @param powerLoss whether the disk also loses unsynced data
    */
   void crash(boolean powerLoss) {
     if (!up()) {

@@ -22,29 +22,35 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Checks a {@link MembershipRun}, beside the rules of Raft, which the {@link World} checks. It
- * judges by what has happened to disks, processes and links, never by what a member believes.
+ * Checks a {@link MembershipRun}, in addition to the Raft invariants that {@link World} checks. It
+ * relies only on what actually happened to disks, processes and links, never on what a member
+ * believes.
  *
  * <pre>
- *   R30  a member id is heard from one directory
- *   R31  there is one cluster, unless the operator starts over
- *   R32  no voter is removed whose disk is intact
- *   R33  a newcomer keeps up before it asks to vote
- *   P5   no acknowledged write is lost; a recovery loses only those that its survivor lacks
+ *   R30  each member ID is used by only one data directory
+ *   R31  there is only one cluster, unless the operator starts over
+ *   R32  no voter with an intact disk is removed
+ *   R33  a joining member keeps up before it requests promotion
+ *   P5   no acknowledged write is lost; a recovery loses only those that its survivor is missing
  * </pre>
  */
 final class MembershipInvariants {
 
-  /** A member keeps up if it has applied what was committed so many ticks before. */
+  /** A member is keeping up if it has applied everything that was committed this many ticks ago. */
   private static final int LAG_TICKS = 25;
 
-  /** An empty server must learn of a member that reaches it for so long. It listens for 2 s. */
+  /**
+   * An empty server must learn of any member that can reach it for this long. It listens for 2 s.
+   */
   private static final long CONTACT_NS = 1_750 * MS;
 
-  /** The answers by which a founder decides, and a request of init, are younger than this. */
+  /**
+   * Upper bound on the age of an init request, and of the responses on which an initial member
+   * bases its decision.
+   */
   private static final long ROUND_NS = 2_600 * MS;
 
-  /** A running member that reaches an empty server. */
+  /** A running member that can reach an empty server. */
   private record Contact(Server.Running member, Server.Search empty) {}
 
   private final SharedFlags flags;
@@ -57,12 +63,15 @@ final class MembershipInvariants {
   private final Set<String> acknowledged = new TreeSet<>();
   private final Map<Server, Long> laggedNs = new HashMap<>();
 
-  /** One for each tick. */
+  /** The commit index at each tick. */
   private final List<Long> commitIndexes = new ArrayList<>();
 
   private Map<Contact, Long> contactSinceNs = Map.of();
 
-  /** Since when an empty disk must know of the cluster, by the member id that it stands for. */
+  /**
+   * The time since which each empty disk must know of the cluster, by the member ID that it would
+   * use.
+   */
   private final Map<Long, Long> mustKnowSinceNs = new HashMap<>();
 
   private long clusterId;
@@ -87,7 +96,7 @@ final class MembershipInvariants {
         "R32 a successor votes beside the voter that it replaces");
   }
 
-  // One directory for each id.
+  // One data directory per member ID.
 
   void heard(long memberId, long directory) {
     that(
@@ -119,7 +128,9 @@ final class MembershipInvariants {
     contactSinceNs = lasting;
   }
 
-  /** A partition may be over before the next tick, and still have stopped a call. */
+  /**
+   * Resets all contacts, because a partition can block a call and still be over by the next tick.
+   */
   void partitioned() {
     contactSinceNs = Map.of();
   }
@@ -129,10 +140,11 @@ final class MembershipInvariants {
   }
 
   /**
-   * Checks the place that a server takes.
+   * Checks the cluster that a server bootstraps or joins.
    *
-   * @return false for the second cluster that the manual warns of: all founders are empty, and no
-   *     member has reached any of them. The run undoes that one, and goes on with the first
+   * @return false if this is the second cluster that the manual warns about, where all initial
+   *     members are empty and no member has reached any of them. The run undoes that bootstrap and
+   *     continues with the first cluster
    */
   boolean placed(Server server, Place place) {
     String who = "R31 server " + server.number;
@@ -162,7 +174,7 @@ final class MembershipInvariants {
             .anyMatch(it -> mustKnowSinceNs.getOrDefault(it.getID(), Long.MAX_VALUE) <= answeredNs);
   }
 
-  /** All disks are lost, and the operator founds another cluster. */
+  /** Records that all disks were lost and the operator is bootstrapping a new cluster. */
   void startsOver() {
     clusterId = 0;
     rewind(0);
@@ -184,7 +196,9 @@ final class MembershipInvariants {
         () -> "R32 voter " + voterId + " is removed, and still has its disk");
   }
 
-  /** A server is about to remove all others, and to go on from its own log. */
+  /**
+   * Checks a server that is about to remove all other members and continue from its own Raft log.
+   */
   void recovers(Server server, SegmentLog log) {
     world.reference.members().voters().stream()
         .filter(id -> id != server.memberId())
@@ -225,7 +239,9 @@ final class MembershipInvariants {
     }
   }
 
-  /** The bound leaves room for the drift of clocks. */
+  /**
+   * Checks that a server kept up before it requested promotion. The bound allows for clock drift.
+   */
   void asksToVote(Server server) {
     world.count("asks to vote");
     checkInListener(
@@ -249,7 +265,7 @@ final class MembershipInvariants {
     that(missing.isEmpty(), "P5 server " + server.number + " lacks " + missing);
   }
 
-  /** Fails in a task of its own, since a future may catch the error of its listener. */
+  /** Fails in a separate task, because a future may swallow an error that its listener throws. */
   private void checkInListener(boolean holds, String message) {
     network.loop.execute(() -> that(holds, message));
   }

@@ -25,23 +25,31 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * One seed of a cluster whose {@link Server}s have the same flags at every start. Among crashes,
- * pauses and partitions, newcomers start, any set of disks is lost, and machines are copied, with
- * or without their data. When a majority is lost, the operator follows the {@link Runbook}. Of four
- * seeds, two have initial-cluster-state auto, and one has join. The other has new, and there one
- * disk is lost, which returns in the end.
+ * Runs one seed of a cluster whose {@link Server}s use the same flags at every startup. Amid
+ * crashes, pauses and partitions, new members join, arbitrary sets of disks are lost, and machines
+ * are cloned with or without their data. After a loss of quorum, the operator follows the {@link
+ * Runbook}. Out of every four seeds, two set {@code initial-cluster-state} to {@code auto} and one
+ * to {@code join}. The fourth uses {@code new}, and loses only one disk, which is put back at the
+ * end.
  *
- * <p>The {@link MembershipInvariants} hold all the time. When the faults have ended, every server
- * votes, also after a reboot of all (P23), and has every acknowledged write (P5).
+ * <p>The {@link MembershipInvariants} must hold throughout. Once the faults have ended, every
+ * server must be a voting member, even after all of them reboot (P23), and must have every
+ * acknowledged write (P5).
  */
 public final class MembershipRun {
 
   private static final long FAULTS_NS = 90 * SECOND;
 
-  /** Half of the seeds go on for so long after the usual faults, and lose several disks at once. */
+  /**
+   * Half of the seeds continue for this long after the usual faults, and lose several disks
+   * simultaneously.
+   */
   private static final long DISASTERS_NS = 70 * SECOND;
 
-  /** Newcomers join one after another, and a stalled one is dropped after five minutes. */
+  /**
+   * Allows for members joining one at a time, and for a stalled one being dropped only after five
+   * minutes.
+   */
   private static final long CONVERGE_NS = 600 * SECOND;
 
   private static final long STALL_NS = 400 * SECOND;
@@ -51,10 +59,10 @@ public final class MembershipRun {
   final World world;
   final SharedFlags flags;
 
-  /** The machines that the name service knows, the founders first. */
+  /** The machines whose names resolve, initial members first. */
   final List<Server> servers = new ArrayList<>();
 
-  /** The loop of the supervisors, of the faults, and of the calls between servers. */
+  /** The loop for supervisors, faults and calls between servers. */
   final SimLoop loop;
 
   final ServerNetwork network;
@@ -64,10 +72,10 @@ public final class MembershipRun {
   private final Runbook runbook;
   private final boolean hasDisasters;
 
-  /** Machines with the name and the peer URL of a server, and an empty disk. */
+  /** Machines with an empty disk and the same name and peer URL as a server. */
   private final List<Server> emptyCopies = new ArrayList<>();
 
-  /** Images of disks, which a machine with another name and address may start from. */
+  /** Disk images from which a machine with a different name and address may start. */
   private final List<Disk> fullCopies = new ArrayList<>();
 
   private final Map<Server, Disk> lostDisks = new LinkedHashMap<>();
@@ -87,7 +95,7 @@ public final class MembershipRun {
     this.network = new ServerNetwork(world, loop, servers);
     this.invariants = new MembershipInvariants(world, flags, network);
     this.runbook = new Runbook(this);
-    world.members().forEach(world::bury); // the servers bring their own
+    world.members().forEach(world::bury); // the servers create their own members
     for (int i = 0; i < world.settings.voters(); i++) {
       addServer();
     }
@@ -97,8 +105,8 @@ public final class MembershipRun {
   /**
    * Runs a seed.
    *
-   * @return how often each kind of event occurred
-   * @throws AssertionError if a rule was broken, with the end of the trace
+   * @return the number of times that each kind of event occurred
+   * @throws AssertionError if an invariant was violated; the message includes the end of the trace
    */
   public static Map<String, Integer> of(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
@@ -125,7 +133,7 @@ public final class MembershipRun {
       loop.execute(this::tick);
       loop.execute(this::faultLater);
       runbook.start();
-      if (hasDisasters) { // the worst one needs a cluster that has grown
+      if (hasDisasters) { // the worst disaster needs a cluster that has grown
         addServer();
       }
       world.run(FAULTS_NS);
@@ -150,9 +158,9 @@ public final class MembershipRun {
     return server;
   }
 
-  // The connections of Raft.
+  // Raft connections.
 
-  /** A message of Raft needs the connection of a running process, which has greeted. */
+  /** Accepts a Raft message only from a running process whose greeting has been accepted. */
   private boolean accepts(Network.Link link) {
     Server from = network.serverOf(link.from());
     Server to = network.serverOf(link.to());
@@ -167,7 +175,7 @@ public final class MembershipRun {
     return from.process() != null && network.reaches(from, to) && to.greetedBy(from);
   }
 
-  // What goes on all the time.
+  // Periodic work.
 
   private void tick() {
     for (Server server : machines()) {
@@ -272,7 +280,7 @@ public final class MembershipRun {
     return servers.stream().filter(server -> server.disk.joining).findFirst();
   }
 
-  /** The member goes on writing its log, and applies nothing. */
+  /** Pauses the member's apply loop, while it continues to write its Raft log. */
   private void slowDown(Server victim) {
     Server.Running process = victim.process();
     if (process != null) {
@@ -281,9 +289,13 @@ public final class MembershipRun {
     }
   }
 
-  /** Keeps a learner down for longer than the leader waits for it, also after the other faults. */
+  /**
+   * Keeps a learner down for longer than the leader waits for it, even after the other faults have
+   * ended.
+   */
   private void stall(Server learner) {
-    // It blocks all others, so it comes late, and in no run that needs them for a disaster.
+    // A stalled learner blocks all other joins, so stall it late, and never in a run that needs
+    // those joins for a disaster.
     if (!hasStalled && !hasDisasters && world.nowNs() > FAULTS_NS * 3 / 4) {
       hasStalled = true;
       world.fault("learner stalled");
@@ -294,7 +306,7 @@ public final class MembershipRun {
 
   // Copies.
 
-  /** The name service still points to the original. */
+  /** Starts an empty clone of a server. The name still resolves to the original. */
   private void startEmptyCopy(Server original) {
     if (flags.state() != State.NEW && original.disk.hasData && emptyCopies.size() < 2) {
       world.fault("empty copy started");
@@ -303,7 +315,10 @@ public final class MembershipRun {
     }
   }
 
-  /** The copy of a cluster's only member is a cluster of its own, and is not refused. */
+  /**
+   * Takes a disk image, unless the cluster has only one voter. A copy of the only member is a
+   * separate cluster, and would not be rejected.
+   */
   private void copyDisk(Server original) {
     Server.Running process = original.process();
     if (process != null && process.life().raft.view().members().voters().size() > 1) {
@@ -311,7 +326,10 @@ public final class MembershipRun {
     }
   }
 
-  /** While the original is connected, the others would refuse its copy anyway. */
+  /**
+   * Tries to start a clone from a disk image of a server that has just crashed. While the original
+   * is connected, the others would reject its clone anyway.
+   */
   private void startFullCopies(Server original) {
     Member member = original.disk.member;
     for (Disk image : fullCopies) {
@@ -332,7 +350,7 @@ public final class MembershipRun {
     }
   }
 
-  /** Switches off the machines that were copied. */
+  /** Shuts down the cloned machines. */
   void removeCopies() {
     emptyCopies.forEach(copy -> copy.crash(true));
     emptyCopies.clear();
@@ -341,7 +359,10 @@ public final class MembershipRun {
 
   // Lost disks.
 
-  /** The member of an empty disk refuses force-new-cluster, so the operator removes that. */
+  /**
+   * Replaces a server's disk with an empty one. A member with an empty disk rejects {@code
+   * force-new-cluster}, so the operator also removes that flag.
+   */
   void loseDisk(Server victim) {
     world.trace.note("server %s loses its disk", victim.number);
     invariants.diskLost(victim.memberId());
@@ -353,7 +374,7 @@ public final class MembershipRun {
     victim.forceFlag = false;
   }
 
-  /** Empties a disk without which the cluster can go on. */
+  /** Empties a server's disk if the cluster can continue without it. */
   private void emptyDisk(Server victim) {
     if (flags.state() == State.NEW
         ? !mayLoseFixedId(victim)
@@ -362,7 +383,7 @@ public final class MembershipRun {
     }
     world.fault("disk emptied");
     loseDisk(victim);
-    if (random.nextBoolean()) { // the power fails, and the emptied member is the first to start
+    if (random.nextBoolean()) { // a power failure, after which the emptied member starts first
       for (Server server : servers) {
         if (!server.equals(victim)) {
           server.crash(true);
@@ -372,7 +393,10 @@ public final class MembershipRun {
     }
   }
 
-  /** Empties the disks of all founders, or any set of disks. The machines return one by one. */
+  /**
+   * Empties the disks of all initial members, or a random set of disks. The machines come back one
+   * at a time.
+   */
   private void disaster() {
     if (calm) {
       return;
@@ -392,7 +416,8 @@ public final class MembershipRun {
             .toList();
     world.fault(ofFounders ? "all founders lost" : "disks lost");
     if (ofFounders) {
-      // Only the survivors must tell the emptied founders of the cluster. A copy would do it, too.
+      // The emptied initial members must learn of the cluster from the survivors alone, but a clone
+      // would also tell them.
       removeCopies();
     }
     if (!victims.isEmpty() && !keepsMajorityWithout(victims)) {
@@ -405,15 +430,16 @@ public final class MembershipRun {
   }
 
   /**
-   * Whether a majority of disks survives among the voters, also by the older table of a lagging
-   * member, and also after a promotion that is under way.
+   * Whether a majority of the voters would keep their disks. This must also hold for the older
+   * membership that a lagging member sees, and after any promotion in progress.
    */
   private boolean keepsMajorityWithout(List<Server> victims) {
     if (runbook.isRecovering()) {
       return false;
     }
     if (servers.stream().filter(server -> server.disk.member != null).count() < 2) {
-      // A founder may have answered with its id already. Only one that has founded is kept.
+      // An initial member may already have reported its ID. Allow at most one loss, and spare a
+      // server that has bootstrapped.
       return !invariants.anyDiskLost() && victims.size() == 1 && victims.get(0).disk.member == null;
     }
     long oldest = Long.MAX_VALUE;
@@ -442,15 +468,18 @@ public final class MembershipRun {
         .noneMatch(server -> server.memberId() == id && !victims.contains(server));
   }
 
-  /** A member is recognized by those that have heard of it. */
+  /**
+   * Whether a disk may be lost while member IDs are fixed. Only members that have heard from the
+   * victim can detect the loss, so all of them must have.
+   */
   private boolean mayLoseFixedId(Server victim) {
     return lostDisks.isEmpty()
         && servers.stream().allMatch(server -> server.disk.ids.containsServed(victim.number));
   }
 
-  // The end.
+  // The end of the run.
 
-  /** The empty copies go on asking. */
+  /** Ends the faults. The empty clones keep running and querying the cluster. */
   private void heal() {
     calm = true;
     network.calm();

@@ -24,12 +24,12 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The network between members. It loses, duplicates and delays messages, cuts links, and carries
- * snapshots.
+ * The network between members. It drops, duplicates and delays messages, cuts links, and carries
+ * Raft snapshots.
  */
 final class Network {
 
-  /** The text in the trace for each kind of message. */
+  /** The trace text for each kind of message. */
   private static final List<String> TEXTS =
       Stream.of(Message.Kind.values())
           .map(kind -> kind.name().toLowerCase(Locale.ROOT).replace('_', ' '))
@@ -69,8 +69,8 @@ final class Network {
       return;
     }
     deliverLater(shortened(message));
-    // A stream between members never duplicates a message. Duplicates arise only when a member
-    // sends a message again, and it never does so with a proposal, which would be written twice.
+    // A peer stream never duplicates a message. Duplicates arise only when a member resends one,
+    // and it never resends a proposal, which would then be written twice.
     boolean again = message.kind() != Message.Kind.PROPOSE;
     if (again && percent(world.settings.doublePercent())) {
       world.fault("doubled");
@@ -79,9 +79,9 @@ final class Network {
   }
 
   /**
-   * Drops the entries of some appends that follow an entry of an older term, as if the leader had
-   * sent them in a second message, which was lost. The follower then gets the commit index while
-   * its log may still end with entries of another leader.
+   * Sometimes strips the entries from an append that follows an entry of an older term, as if the
+   * leader had sent them in a second message that was lost. The follower then learns the commit
+   * index while its log may still end with another leader's entries.
    */
   private Message shortened(Message message) {
     if (message instanceof Message.AppendEntries append
@@ -118,7 +118,7 @@ final class Network {
     wire.timer(arrivesNs - world.nowNs(), () -> arrive(link, message));
   }
 
-  /** Returns a message as the {@code peer} package carries it. */
+  /** Round-trips a message through the codec of the {@code peer} package. */
   private static Message transcoded(Message sent) {
     try {
       byte[] bytes = MessageCodec.encode(sent).toByteArray();
@@ -159,10 +159,10 @@ final class Network {
   }
 
   /**
-   * Sends a request to another member, and its answer back. Either may be lost.
+   * Sends a request to another member and returns its response. Either may be lost.
    *
    * @param caller the sender's loop, on which the future completes
-   * @param serve answers the request on the other member's peer loop
+   * @param serve handles the request on the other member's peer loop
    */
   <T> Future<T> call(
       Member from, Loop caller, long to, long timeoutNs, Function<Incarnation, Future<T>> serve) {
@@ -205,7 +205,7 @@ final class Network {
     }
   }
 
-  // Snapshots.
+  // Raft snapshots.
 
   void carry(Incarnation from, long to, long term, SnapshotSource source) {
     world.count("transfer");
@@ -215,14 +215,15 @@ final class Network {
   }
 
   /**
-   * Runs a task at the other end of a connection after a delay. A cut link or a loss breaks the
-   * connection.
+   * Runs a task at the other end of a connection after a delay. A cut link or a lost message breaks
+   * the connection instead.
    */
   void cross(Transmission connection, Link link, SimLoop end, Runnable task) {
     wire.timer(
         1 + random.nextLong(world.settings.delayNs()),
         () -> {
-          // A simulated state has few chunks, so losses alone would hardly ever interrupt one.
+          // A simulated snapshot has few chunks, so message loss alone would hardly ever interrupt
+          // it.
           boolean reset = world.settings.partitions() && connection.isResumable() && percent(25);
           if (reset || cut.contains(link) || percent(world.settings.lossPercent() / 4)) {
             connection.broken();
@@ -232,7 +233,7 @@ final class Network {
         });
   }
 
-  /** Cancels the snapshots that a former leader is sending, without a report to the sender. */
+  /** Cancels the Raft snapshots that a former leader is sending, without notifying the sender. */
   void cancelSends(Incarnation life) {
     life.peerLoop.execute(
         () ->
@@ -245,7 +246,7 @@ final class Network {
                     }));
   }
 
-  /** Returns whether a receiver's disk is too full for a snapshot, which happens at random. */
+  /** Randomly decides whether a receiver's disk is too full for a Raft snapshot. */
   boolean diskIsFull() {
     boolean full = !calm && random.nextInt(10) == 0;
     if (full) {
@@ -269,7 +270,7 @@ final class Network {
       for (Member other : world.members()) {
         Incarnation life = other.life();
         if (life != null && other != member && !isCut(other.id, member.id)) {
-          // The time of a few attempts to connect.
+          // About the time that a few connection attempts take.
           wire.timer(
               10 * Settings.MS + random.nextLong(20 * Settings.MS),
               () -> seemsDown(other, life, member));
@@ -302,7 +303,7 @@ final class Network {
 
   // Faults.
 
-  /** Cuts one member off from all others. */
+  /** Partitions one member from all others. */
   void isolate(Member one) {
     for (Member other : world.members()) {
       if (other != one) {
@@ -342,7 +343,7 @@ final class Network {
     }
   }
 
-  /** Loses every message of one kind, until {@link #heal}. */
+  /** Drops every message of one kind until {@link #heal} is called. */
   void drop(Message.Kind kind) {
     world.trace.note("all " + kind + " messages are lost");
     dropped.add(kind);
@@ -355,7 +356,8 @@ final class Network {
   }
 
   /**
-   * Ends all faults of the network: it no longer loses or duplicates messages, and no link is cut.
+   * Permanently ends all network faults: no more messages are lost or duplicated, and all links are
+   * restored.
    */
   void calm() {
     calm = true;

@@ -18,8 +18,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acts as the cluster's administrator. It compacts the store, transfers leadership, adds, promotes
- * and removes members, restarts them, and starts those that were added.
+ * Acts as the cluster's administrator. It compacts the store, transfers leadership, restarts
+ * members, adds, promotes and removes them, and starts those that were added.
  */
 final class Operator {
 
@@ -31,7 +31,7 @@ final class Operator {
   private boolean stopped;
   private long nextId;
 
-  /** The applied index at which this class first saw that a member was removed, by member. */
+  /** For each removed member, the applied index at which this class first saw the removal. */
   private final Map<Long, Long> removedAt = new HashMap<>();
 
   Operator(World world) {
@@ -52,23 +52,23 @@ final class Operator {
         });
   }
 
-  /** Sends no further requests. */
+  /** Stops sending requests. */
   void stop() {
     stopped = true;
   }
 
-  /** Takes the report of a process that the cluster has removed its member. */
+  /** Handles a process's report that its member was removed from the cluster. */
   void removed(Incarnation life) {
     if (world.settings.switches().exitOnRemoval()) {
       ReferenceStore.that(
           world.reference.members().wasRemoved(life.member.id),
           life.member + " exits, and was not removed");
       world.count("exit after a removal");
-      restart(life.member); // as a supervisor does, until the member is deleted
+      restart(life.member); // as a supervisor would, until the member is deleted
     }
   }
 
-  /** Stops a member that serves, and starts it again. A fault may end its process in between. */
+  /** Gracefully restarts a serving member. A fault may kill its process along the way. */
   private void restart(Member member) {
     Incarnation life = member.life();
     if (life == null || !life.serving) {
@@ -108,7 +108,7 @@ final class Operator {
   }
 
   private void compact(Member asked) {
-    // A delete at exactly the compacted revision must stay, although older ones go (M5).
+    // A delete at exactly the compact revision must be kept, although older ones are removed (M5).
     long revision =
         random.nextBoolean()
             ? world.reference.lastDeleteRevision()
@@ -124,7 +124,7 @@ final class Operator {
         answer -> counted("compaction", answer));
   }
 
-  /** Asks a member to transfer its leadership, if it has it, to any other member. */
+  /** Asks a member to transfer leadership to a random other member, if it is the leader. */
   void handOver(Member asked) {
     List<Member> others = world.members().stream().filter(other -> other != asked).toList();
     if (others.isEmpty()) {
@@ -224,7 +224,9 @@ final class Operator {
             });
   }
 
-  /** Returns whether all added members take part and all removed members are deleted. */
+  /**
+   * Returns whether all added members have been started and all removed members have been deleted.
+   */
   boolean settled() {
     View view = newest();
     return view != null

@@ -12,23 +12,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Lets all instances of a service stop, and checks that each lease ends on time (L10), or within
- * the limits of the expiry guard (L11). While faults occur no member can keep such a limit, so this
- * runs after them.
+ * Stops all instances of a service, and checks that each lease expires on time (L10) or within the
+ * expiry guard's limits (L11). No member can meet those limits during faults, so this runs after
+ * they have ended.
  *
- * <p>One instance has a lock, and one renews only once. Every other one is relayed, these two as
- * well. During the hold, leadership is transferred in some runs, and in others a few instances come
- * back for a single renewal.
+ * <p>One instance holds a lock, and one renews only once. Those two and every second instance are
+ * relayed. While expiry is deferred, some runs transfer leadership, and in others a few instances
+ * come back for a single renewal.
  */
 final class OutageCheck {
 
-  /** The bound of the guard, as docs/reference/outages.md states it. */
+  /** The expiry guard's longest deferral, as documented in docs/reference/outages.md. */
   private static final long HOLD_NS = 5 * TTL_NS;
 
-  /** The bound of a grace, and a tenth more for a slow clock. */
+  /** The longest grace period, plus 10% for a slow clock. */
   private static final long GRACE_NS = 330 * Settings.SECOND;
 
-  /** For an election, slow disks and clocks, and the way of the last renewal. */
+  /** Allows for an election, slow disks and clocks, and the last renewal's time in transit. */
   private static final long SLACK_NS = 5 * Settings.SECOND;
 
   private final World world;
@@ -41,14 +41,15 @@ final class OutageCheck {
     /** Whether all of its keys are relayed. */
     boolean relayed;
 
-    /** When it was renewed last, or when a leader started it again. */
+    /** When the lease was last renewed, or when a new leader restarted its TTL. */
     long startedNs;
 
-    /** Why the guard must not hold it; empty if it may. */
+    /** Why the guard must not defer this lease's expiry; empty if it may. */
     String exempt = "";
 
     /**
-     * Whether a new leader has inherited it, who must count the outages before its last renewal.
+     * Whether a new leader has inherited the lease. That leader must also count the outages before
+     * the lease's last renewal.
      */
     boolean inherited;
 
@@ -69,7 +70,7 @@ final class OutageCheck {
     }
     world.run(RENEWAL_NS);
     if (instances.size() < INSTANCES) {
-      return; // the cluster is too slow to answer within a renewal interval; the leases expire
+      return; // the cluster can't respond within a renewal interval, so the leases just expire
     }
     renewRegularly();
     term = world.reference.last().term();
@@ -127,7 +128,7 @@ final class OutageCheck {
     instance.exempt = "it is not renewed regularly";
   }
 
-  /** Advances the time, and checks the leases that have not ended. */
+  /** Advances time while checking the leases that still exist. */
   private void watch(long forNs) {
     for (long untilNs = world.nowNs() + forNs; world.nowNs() < untilNs; ) {
       world.run(50 * Settings.MS);

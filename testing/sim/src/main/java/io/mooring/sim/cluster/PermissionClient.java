@@ -26,16 +26,16 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Turns authentication on, and then checks that changes of permissions take effect on all members
- * (M14). In each round a guest gets the permission for a key and must be able to read it; then the
- * guest loses the permission and must be refused.
+ * Enables authentication, and then checks that permission changes take effect on all members (M14).
+ * In each round, a guest is granted access to a key and must be able to read it. The permission is
+ * then revoked, and the guest's read must be rejected.
  *
- * <p>A change without an answer may still be applied much later. So a round ends at such a change,
- * and the next round uses another key.
+ * <p>A change that gets no response may still be applied much later. Such a change therefore ends
+ * the round, and each round uses a new key.
  */
 final class PermissionClient {
 
-  /** The user of all other clients. */
+  /** The credentials that all other clients use. */
   static final Credentials ROOT = credentials(AuthTable.ROOT);
 
   /** The name of both the guest and its role. */
@@ -53,12 +53,15 @@ final class PermissionClient {
     this.random = world.random.split();
   }
 
-  /** The revision is the highest unsigned number, so no change of permissions outdates them. */
+  /**
+   * Returns credentials with the highest unsigned auth revision, so that no permission change makes
+   * them stale.
+   */
   private static Credentials credentials(String user) {
     return Credentials.of(new Caller(user, -1));
   }
 
-  /** Starts the client in half of the runs. The others stay without authentication. */
+  /** Starts the client in half of the runs. The others never enable authentication. */
   void start() {
     if (world.seed % 2 == 0) {
       later();
@@ -86,7 +89,7 @@ final class PermissionClient {
         });
   }
 
-  /** Returns the next change on the way to authentication with root and the guest. */
+  /** Returns the next step in setting up root and the guest and enabling authentication. */
   private static AuthCommand.Builder nextStep(AuthTable auth) {
     AuthCommand.Builder step = AuthCommand.newBuilder();
     if (auth.role(GUEST) == null) {
@@ -119,7 +122,7 @@ final class PermissionClient {
     change(grant, () -> expect(key, true, takeBack));
   }
 
-  /** Sends a change to any member, and continues if it is acknowledged. */
+  /** Sends a change to a random member, and runs {@code next} if it is acknowledged. */
   private void change(AuthCommand.Builder change, Runnable next) {
     world.transport.ask(
         world.anyMember(),
@@ -131,7 +134,10 @@ final class PermissionClient {
         });
   }
 
-  /** Reads a key as the guest from any member, and continues if that member has decided. */
+  /**
+   * Reads a key as the guest from a random member. If that member allows or denies the read, checks
+   * its decision and runs {@code next}.
+   */
   private void expect(ByteString key, boolean allowed, Runnable next) {
     Member asked = world.anyMember();
     world.transport.ask(

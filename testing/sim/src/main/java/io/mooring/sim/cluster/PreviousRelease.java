@@ -4,19 +4,22 @@ import io.mooring.raft.core.Message;
 import io.mooring.raft.core.ProposedEntry;
 
 /**
- * Makes a process behave like one of the previous release, by clearing the fields that this release
- * added, both in the messages that it sends and in those that it receives. It then neither
- * announces nor commits an announced index (R34), and neither sends nor enforces a lag limit (M16).
+ * Makes a process behave like the previous release by clearing the fields that this release added,
+ * in both the messages that it sends and those that it receives. The process then neither announces
+ * an index nor commits an announced one (R34), and neither sends nor enforces a lag limit (M16).
  * {@link SimulatedPeers} clears the term of its renewals.
  *
- * <p>The process still runs the current code, so its reads would survive an index that is never
- * committed. {@link RaftInvariants} checks instead that it gets no such index.
+ * <p>The process still runs the current code, so its reads would tolerate a read index that is
+ * never committed. {@link RaftInvariants} therefore checks that it never receives one.
  */
 final class PreviousRelease {
 
   private PreviousRelease() {}
 
-  /** Returns a message that a process sends or receives, without the fields it doesn't know. */
+  /**
+   * Returns a message that a process sends or receives, without the fields that the process doesn't
+   * know.
+   */
   static Message filter(Incarnation life, Message message) {
     if (!life.previousRelease) {
       return message;

@@ -18,9 +18,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Checks the rules of Raft during a run. It observes every message that a member sends, every step
- * of the scheduler, and every disk that a process opens. From these it records the votes and the
- * leader of each term, the entry at each index and term, and the acknowledgements of each member.
+ * Checks Raft's invariants during a run. It observes every message that a member sends, every
+ * scheduler step, and every disk that a process opens. From these it records each term's votes and
+ * leader, the entry at each index and term, and each member's acknowledgements.
  */
 final class RaftInvariants {
 
@@ -30,38 +30,38 @@ final class RaftInvariants {
   private final Map<Long, Long> leaderOfTerm = new HashMap<>();
   private final Map<EntryId, Integer> written = new HashMap<>();
 
-  /** Members that voted for a candidate in a term, by term and candidate. */
+  /** The members that voted for each candidate, by term and candidate. */
   private final Map<EntryId, Set<Long>> votes = new HashMap<>();
 
-  /** The last entry of a candidate, by term and candidate. */
+  /** Each candidate's last entry, by term and candidate. */
   private final Map<EntryId, EntryId> lastOfCandidate = new HashMap<>();
 
   /** Highest index that a member acknowledged to the leader of a term, by term and member. */
   private final Map<EntryId, Long> acked = new HashMap<>();
 
-  /** Index of the empty entry with which a leader begins its term. */
+  /** The index of the empty entry with which the leader began its term, by term. */
   private final Map<Long, Long> beginningOfTerm = new HashMap<>();
 
-  /** When a leader began a round of heartbeats. */
+  /** When each round of heartbeats began. */
   private final Map<Round, Long> roundNs = new HashMap<>();
 
-  /** When the newest round began that a member has answered, by term and member. */
+  /** When the latest round that a member has responded to began, by term and member. */
   private final Map<EntryId, Long> answeredNs = new HashMap<>();
 
-  /** When a member's request for a read index arrived at a leader. */
+  /** When each ReadIndex request arrived at the leader. */
   private final Map<Round, Long> readNs = new HashMap<>();
 
-  /** The highest index that had been applied or announced when that request was sent. */
+  /** The highest index that had been applied or announced when each ReadIndex request was sent. */
   private final Map<Round, Long> visibleAtRequest = new HashMap<>();
 
-  /** The requests for a read index that came from the {@link PreviousRelease}. */
+  /** The ReadIndex requests that came from the {@link PreviousRelease}. */
   private final Set<Round> needsCommittedIndex = new HashSet<>();
 
   private final Set<Long> termsOfPreviousRelease = new HashSet<>();
 
   private final Map<Member, RaftStatus> before = new HashMap<>();
 
-  /** What the Raft core of each member knew to be applied before the current step. */
+  /** The applied index that each member's Raft core knew before the current step. */
   private final Map<Member, Long> coreApplied = new HashMap<>();
 
   /** The highest commit index of any member. */
@@ -69,7 +69,7 @@ final class RaftInvariants {
 
   private long recoveries;
 
-  /** A numbered request of a member in a term. */
+  /** Identifies a member's heartbeat round or ReadIndex request within a term. */
   private record Round(long memberId, long term, long number) {}
 
   RaftInvariants(World world) {
@@ -142,10 +142,10 @@ final class RaftInvariants {
   }
 
   /**
-   * Checks a confirmed read (R13). Its index must cover everything that any member had applied or
-   * the leader had announced when it was requested. And a quorum must vouch for the leader: the
-   * leader itself, the requester, and members that responded to a heartbeat sent after the request
-   * had arrived.
+   * Checks a ReadIndex response (R13). Its index must cover everything that any member had applied
+   * or the leader had announced when the request was sent. In addition, a quorum must have
+   * confirmed the leader. The leader itself and the requester count toward it, as do members that
+   * responded to a heartbeat sent after the request arrived.
    */
   private void confirmsRead(Incarnation life, Message.ReadIndexReply reply) {
     Round request = new Round(reply.to(), reply.term(), reply.context());
@@ -171,10 +171,10 @@ final class RaftInvariants {
   }
 
   /**
-   * Returns whether a quorum was in a leader's term at or after some time (R13).
+   * Returns whether a quorum was in the leader's term at or after {@code sinceNs} (R13).
    *
-   * @param fromIndex the voters at this or any later applied index count
-   * @param requester a member that has shown this by its request; 0 for none
+   * @param fromIndex the voter set at this or any later applied index may form the quorum
+   * @param requester a member whose request has proven its term; 0 if there is none
    */
   boolean isConfirmed(Incarnation leader, long term, long fromIndex, long sinceNs, long requester) {
     long id = leader.member.id;
@@ -208,11 +208,11 @@ final class RaftInvariants {
     votes.computeIfAbsent(new EntryId(term, candidate), key -> new HashSet<>()).add(voter.id);
   }
 
-  /** Checks that a voter's log does not continue the candidate's in the same term (R7). */
+  /** Checks that a voter's log does not extend beyond the candidate's within the same term (R7). */
   private void chooses(Incarnation life, Message.VoteReply vote) {
     EntryId theirs = lastOfCandidate.get(new EntryId(vote.term(), vote.to()));
     EntryId own = life.log.last();
-    // While a vote waits for the disk, the leader of a later term may send further entries.
+    // While a vote waits to be persisted, the leader of a later term may send more entries.
     boolean laterTerm = life.log.hardState().term() > vote.term();
     that(
         theirs != null
@@ -234,8 +234,8 @@ final class RaftInvariants {
   }
 
   /**
-   * Checks that a term has one leader, that a quorum elected it (R1), and that it has every entry
-   * committed before (R7).
+   * Checks that a term has only one leader, that a quorum elected it (R1), and that it has every
+   * previously committed entry (R7).
    */
   private void leads(Member member, long term) {
     Long known = leaderOfTerm.putIfAbsent(term, member.id);
@@ -251,7 +251,7 @@ final class RaftInvariants {
     }
     Set<Long> voted = new HashSet<>(votes.getOrDefault(new EntryId(term, member.id), Set.of()));
     if (life.log.hardState().equals(new HardState(term, member.id))) {
-      voted.add(member.id); // a single voter sends no request, so only its disk shows its vote
+      voted.add(member.id); // a sole voter sends no vote request, so only its disk shows its vote
     }
     quorum(life, "R1 %s leads", voted::contains);
     EntryId last = world.reference.last();
@@ -262,10 +262,10 @@ final class RaftInvariants {
 
   /**
    * Checks that a majority of the voters supports a leader's decision. The Raft core learns of a
-   * change of the members some time after the machine has applied it, possibly in this step, so the
-   * voters before and after that change both count.
+   * membership change some time after the state machine has applied it, possibly in this step, so a
+   * majority from either before or after the change is accepted.
    *
-   * @param decision the beginning of the message, with {@code %s} for the leader
+   * @param decision the start of the failure message, with {@code %s} for the leader
    */
   void quorum(Incarnation life, String decision, Predicate<Long> supports) {
     RaftStatus status = before.getOrDefault(life.member, life.raft.status());
@@ -283,12 +283,17 @@ final class RaftInvariants {
         .anyMatch(voters -> 2 * voters.stream().filter(supports).count() > voters.size());
   }
 
-  /** Returns whether the leader of a term has appended the entry at an index of its log itself. */
+  /**
+   * Returns whether the entry at {@code index} in the log of the leader of {@code term} was
+   * appended by that leader.
+   */
   boolean isOfTerm(long index, long term) {
     return index >= beginningOfTerm.getOrDefault(term, Long.MAX_VALUE);
   }
 
-  /** Checks that a member loads only a snapshot that is newer than its state (R24). */
+  /**
+   * Checks that a member loads a Raft snapshot only if it is newer than the member's state (R24).
+   */
   void loads(Incarnation life, EntryId snapshot) {
     that(
         snapshot.index() > life.apply.view().appliedIndex(),
@@ -307,10 +312,10 @@ final class RaftInvariants {
     return known == null;
   }
 
-  // Steps.
+  // Scheduler steps.
 
   /** Checks all members after every step of the scheduler. */
-  @SuppressWarnings("ReferenceEquality") // identity is meant
+  @SuppressWarnings("ReferenceEquality") // the identity comparison is intentional
   void look() {
     for (Member member : world.members()) {
       Incarnation life = member.life();
@@ -350,8 +355,8 @@ final class RaftInvariants {
   }
 
   /**
-   * Checks that a leader commits only entries that a quorum has on disk, and those of earlier terms
-   * only together with one of its own (R10).
+   * Checks that a leader commits only entries that a quorum has on disk, and commits entries of
+   * earlier terms only together with one of its own (R10).
    */
   private void commits(Incarnation life, RaftStatus status) {
     that(
@@ -370,8 +375,8 @@ final class RaftInvariants {
   // Recovery.
 
   /**
-   * Checks, when a process opens its disk, that the disk holds every vote, acknowledged entry and
-   * applied entry (C9).
+   * Checks at startup that the member's disk still has every vote, acknowledged entry and applied
+   * entry (C9).
    */
   void opened(Incarnation life) {
     Member member = life.member;

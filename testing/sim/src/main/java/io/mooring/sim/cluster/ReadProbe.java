@@ -8,9 +8,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads on a leader that has just announced a command, and checks that the result includes it
- * (R34). A follower may acknowledge that command at any moment, but a client's read rarely arrives
- * between that and the leader's commit.
+ * Reads from a leader that has just announced a command, and checks that the result includes the
+ * command (R34). A follower may acknowledge the command at any moment, but a client's read rarely
+ * arrives between that and the leader's commit.
  */
 final class ReadProbe {
 

@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records each change that an applied entry makes to a key, as a watcher of all keys would receive
- * it, and the time at which each lease ends.
+ * Records every key change that applied entries make, as a watcher of all keys would receive it,
+ * and the time at which each lease expires or is revoked.
  */
 final class RecordedChanges implements Effects {
 

@@ -36,8 +36,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies each committed entry to a state machine of its own as soon as the first member commits
- * it. The entries, state hashes and outcomes of all members must match the ones recorded here.
+ * Applies each entry to a separate reference state machine as soon as the first member commits it.
+ * The entries, state hashes and outcomes of all members must match those recorded here.
  */
 final class ReferenceStore implements AutoCloseable {
 
@@ -50,16 +50,16 @@ final class ReferenceStore implements AutoCloseable {
   private final List<@Nullable Outcome> outcomes = new ArrayList<>();
   private final List<Long> revisions = new ArrayList<>();
 
-  /** The voters from a log index on. */
+  /** Each voter set, keyed by the log index at which it took effect. */
   private final TreeMap<Long, List<Long>> voters = new TreeMap<>(Map.of(0L, List.of()));
 
   private long hashesCompared;
   private long outcomesCompared;
 
   /**
-   * Creates a store without entries.
+   * Creates an empty store.
    *
-   * @param clock the simulator's time, without the drift of members' clocks
+   * @param clock the simulator's clock, which has none of the members' drift
    */
   ReferenceStore(MvccEngine engine, LongSupplier clock) {
     this.engine = engine;
@@ -139,7 +139,7 @@ final class ReferenceStore implements AutoCloseable {
     }
   }
 
-  /** Whether the hash that a machine has computed is the one of the committed log. */
+  /** Whether the state hash that a member has computed matches that of the committed log. */
   boolean agrees(View view) {
     try (Snapshot snapshot = view.engine().snapshot()) {
       long index = snapshot.state().appliedIndex();
@@ -147,7 +147,10 @@ final class ReferenceStore implements AutoCloseable {
     }
   }
 
-  /** A preview of a large delete has no hash, so its content is read instead. */
+  /**
+   * Compares state hashes. The preview of a large delete has no hash, so its content is read
+   * instead.
+   */
   private boolean hasStateAt(long index, View view, Snapshot snapshot) {
     if (view.engine() instanceof RangeTombstoneEngine) {
       return StateHash.content(snapshot).equals(sums.get((int) index - 1));
@@ -177,8 +180,8 @@ final class ReferenceStore implements AutoCloseable {
   }
 
   /**
-   * Reads a member's whole store and checks that its content matches the stored checksums (M10),
-   * and that it has every change from the compacted revision on (M5).
+   * Reads a member's whole store, and checks that its content matches the stored checksums (M10)
+   * and that it has every change since the compact revision (M5).
    */
   void content(long memberId, View view) {
     try (Snapshot snapshot = view.engine().snapshot()) {
@@ -206,17 +209,20 @@ final class ReferenceStore implements AutoCloseable {
     }
   }
 
-  /** Returns each set of voters that was in force at some index of a range, the ends included. */
+  /**
+   * Returns every voter set that was in effect at some index from {@code fromIndex} to {@code
+   * toIndex}, inclusive.
+   */
   Collection<List<Long>> voters(long fromIndex, long toIndex) {
     return voters.subMap(voters.floorKey(fromIndex), true, toIndex, true).values();
   }
 
-  /** Returns the members as they are committed. */
+  /** Returns the committed membership. */
   MemberTable members() {
     return machine.view(engine).members();
   }
 
-  /** Returns the members for which the alarm CORRUPT is committed. */
+  /** Returns the members that have a committed CORRUPT alarm. */
   List<Long> corruptMembers() {
     return machine.view(engine).alarms().list(AlarmType.CORRUPT).stream()
         .map(AlarmMember::getMemberID)
@@ -265,7 +271,7 @@ final class ReferenceStore implements AutoCloseable {
         .orElse(1);
   }
 
-  /** Returns the id of the last committed entry. */
+  /** Returns the ID of the last committed entry. */
   EntryId last() {
     return entries.isEmpty() ? EntryId.ZERO : EntryId.of(entries.get(entries.size() - 1));
   }
@@ -275,17 +281,17 @@ final class ReferenceStore implements AutoCloseable {
     return entries.get((int) index - 1);
   }
 
-  /** Returns all changes of keys so far, in order. */
+  /** Returns all key changes so far, in order. */
   List<Change> changes() {
     return recorded.changes();
   }
 
-  /** Returns a lease as it is committed, or null if it does not exist. */
+  /** Returns the committed state of a lease, or null if it does not exist. */
   @Nullable Lease lease(long leaseId) {
     return machine.view(engine).leases().get(leaseId);
   }
 
-  /** Returns when a lease ended, or null if it has not ended. */
+  /** Returns when a lease expired or was revoked, or null if neither has happened. */
   @Nullable Long leaseGoneNs(long leaseId) {
     return recorded.leaseGoneNs(leaseId);
   }

@@ -10,15 +10,19 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The instances of a service, in runs with the expiry guard. They renew their leases regularly, and
- * sometimes all lose their network for a while, so that holds meet the faults of the run.
+ * Simulates the instances of a service, in runs that enable the expiry guard. They renew their
+ * leases regularly, and occasionally all lose connectivity for a while, so that deferred expiries
+ * overlap with the run's other faults.
  */
 final class Registry {
 
   static final String SERVICE = "services/pay/";
   static final GuardedPrefix SERVICES = new GuardedPrefix(KeySpace.bytes("services/"), true, 30);
 
-  /** Instances whose heartbeats a member relays, and which get the grace after an outage. */
+  /**
+   * Key prefix of instances whose heartbeats a member relays, and which get a grace period after an
+   * outage.
+   */
   static final String RELAYED = SERVICE + "relayed-";
 
   static final int INSTANCES = 8;

@@ -9,25 +9,25 @@ import io.mooring.raft.core.Entry;
 import io.vertx.core.Future;
 
 /**
- * Checks the proof of leadership behind each forwarded renewal and each expiry (R13), and that a
- * forwarded renewal sees every committed grant and revocation (P20).
+ * Checks that a quorum confirmed the leader for every forwarded renewal and every expiry (R13), and
+ * that a forwarded renewal sees every committed grant and revocation (P20).
  */
 final class RenewalInvariants {
 
   /**
    * Renewals that a follower has forwarded.
    *
-   * @param term in the message; 0 for none
+   * @param term the term in the message; 0 if it has none
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Forwarded(long followerId, long term, long[] ids, long sentNs) {}
 
-  /** The time at which they arrived, and the leader's position then. */
+  /** When the renewals arrived, and the leader's term and applied index at that time. */
   private record Arrival(long atNs, long term, long appliedIndex) {}
 
   private RenewalInvariants() {}
 
-  /** Passes renewals that have just arrived to a leader, and checks its response. */
+  /** Passes newly arrived renewals to the leader, and checks its response. */
   static Future<long[]> serve(Incarnation leader, Forwarded renewals) {
     Arrival arrival =
         new Arrival(
@@ -43,7 +43,10 @@ final class RenewalInvariants {
                 }));
   }
 
-  /** The follower counts only in the term of its message. Otherwise heartbeats must follow it. */
+  /**
+   * Checks that a quorum confirmed the leader. The follower's message counts as a confirmation only
+   * in its own term. In any other term, heartbeats must be sent after it arrives.
+   */
   private static void checkProof(Incarnation leader, Forwarded renewals, Arrival arrival) {
     RaftInvariants raft = leader.world.invariants;
     boolean confirmed = false;
@@ -58,7 +61,10 @@ final class RenewalInvariants {
                 .formatted(leader.member, renewals.followerId, renewals.term));
   }
 
-  /** Clients renew a lease only after its grant has been acknowledged, and never reuse an ID. */
+  /**
+   * Checks the returned TTLs. Relies on clients renewing a lease only after its grant is
+   * acknowledged, and never reusing an ID.
+   */
   private static void checkTtls(Incarnation leader, Forwarded renewals, long[] ttls) {
     if (leader.flaw != Flaw.NONE) {
       return;
@@ -76,8 +82,8 @@ final class RenewalInvariants {
   }
 
   /**
-   * Checks a new entry of a leader. An expiry needs a round of heartbeats that began after the
-   * deadline, because only that round has served all renewals that arrived in time.
+   * Checks a leader's new entry. An expiry requires a round of heartbeats that began after the
+   * deadline, because only such a round has served all the renewals that arrived in time.
    */
   static void checkExpiry(Incarnation leader, Entry entry) {
     World world = leader.world;
@@ -87,7 +93,7 @@ final class RenewalInvariants {
     }
     ExpireLeases expiry = CommandCodec.decode(command).getExpireLeases();
     if (expiry.getTerm() != entry.term()) {
-      return; // another command, or an expiry that will be ignored (L5)
+      return; // a different command, or an expiry that will be ignored (L5)
     }
     for (long id : expiry.getIdsList()) {
       that(

@@ -20,8 +20,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The process of a marked member, which runs no Raft. It connects the real parts of a repair as the
- * {@code member} package does, for a member with {@code join} whose last damage is long ago.
+ * The process of a member that is marked as corrupt, which does not run Raft. It wires up the
+ * production repair classes as the {@code member} package does for a member that has {@code join}
+ * set and no recent corruption.
  */
 final class RepairProcess implements RepairSearch.Calls {
 
@@ -31,7 +32,7 @@ final class RepairProcess implements RepairSearch.Calls {
   private final SimLoop peerLoop;
   private final SimLoop transferLoop;
 
-  /** Null until the log has been checked. */
+  /** Null until the Raft log has been checked. */
   Transmission.@Nullable Receiver receiver;
 
   RepairProcess(Member member, Damage.Kind kind) {
@@ -43,7 +44,7 @@ final class RepairProcess implements RepairSearch.Calls {
     transferLoop.slowDown(() -> member.random.nextLong(20 * Settings.MS));
   }
 
-  /** Begins the repair. A simulated crash of the disk may be thrown here. */
+  /** Starts the repair. May throw a simulated disk crash. */
   void start() {
     world.trace.note("member %d begins a repair", member.id);
     if (kind == Damage.Kind.LOG) {

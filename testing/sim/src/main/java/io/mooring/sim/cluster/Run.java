@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one seed from beginning to end. At first faults occur. Then they stop, every call ends, and
- * all members reach the same state. Finally the recorded history is checked.
+ * Runs one seed from start to finish. First, faults are injected. Then they stop, all requests
+ * complete, and the members converge. Finally, the recorded history is checked.
  */
 final class Run {
 
@@ -40,11 +40,11 @@ final class Run {
   /**
    * The result of a run.
    *
-   * @param settings limits and kinds of faults of the run
-   * @param traceHash hash of all events in order
+   * @param settings the run's limits and kinds of faults
+   * @param traceHash a hash of all events in order
    * @param report what was checked
-   * @param counts how often each kind of event occurred
-   * @param faults how often each kind of fault occurred
+   * @param counts the number of times that each kind of event occurred
+   * @param faults the number of times that each kind of fault occurred
    */
   record Result(
       Settings settings,
@@ -60,13 +60,13 @@ final class Run {
   }
 
   /**
-   * Runs a seed with faults that follow from the seed.
+   * Runs a seed, with settings and faults derived from that seed.
    *
    * @param engine the storage engine of all members, or null for a random choice
-   * @param directory a directory for temporary files, which are deleted afterwards
-   * @param canceled ends the run with a {@link CancellationException} when it returns true
-   * @throws AssertionError if a promise was broken. The message contains the promise, the settings,
-   *     the end of the trace, and the command that repeats the run.
+   * @param directory a directory for temporary files, which are deleted afterward
+   * @param canceled aborts the run with a {@link CancellationException} when it returns true
+   * @throws AssertionError if a guarantee was violated. The message contains the guarantee, the
+   *     settings, the end of the trace, and the command that reproduces the run.
    */
   static Result of(
       long seed,
@@ -115,7 +115,10 @@ final class Run {
     }
   }
 
-  /** Returns the message of a failure, and where its cause was thrown if that was the program. */
+  /**
+   * Returns a failure's message, followed by the top of its cause's stack trace unless the cause is
+   * a failed assertion.
+   */
   static String reason(Throwable failed) {
     Throwable cause = failed.getCause() == null ? failed : failed.getCause();
     String message =
@@ -145,7 +148,7 @@ final class Run {
     return finish();
   }
 
-  /** Ends the faults and the load, checks the history, and restarts all members. */
+  /** Stops the faults and the workload, checks the history, and restarts all members. */
   Result finish() {
     heal();
     judge();
@@ -186,7 +189,8 @@ final class Run {
       new IdleScenarios(world).runOne();
       settle();
     }
-    // Time stands still from here to judge(), which reports a watcher that still lags as P11.
+    // Time does not advance between this wait and the history check, which reports a watcher that
+    // still lags as a P11 violation.
     world.runUntil(CONVERGE_NS, this::watchersCaughtUp);
     for (Member member : world.members()) {
       Incarnation life = life(member);
@@ -196,7 +200,10 @@ final class Run {
     }
   }
 
-  /** Waits for all that clients have begun. Calls come first, since one may grant a lease. */
+  /**
+   * Waits for everything that the clients have started. Requests come first, because one of them
+   * may grant a lease.
+   */
   private void settle() {
     world.await("every call ends", CONVERGE_NS, world.transport::isIdle);
     world.await("members come and go", CONVERGE_NS, world.operator::settled);
@@ -206,9 +213,9 @@ final class Run {
   }
 
   /**
-   * Without faults, only live data may keep the alarm raised. A quota as small as the simulator's
-   * must be half empty for the alarm to clear, and the leader keeps the history if that is
-   * impossible.
+   * Whether NOSPACE has cleared or is justified. Without faults, only live data may keep the alarm
+   * active. A quota as small as the simulator's must be half empty for the alarm to clear, and the
+   * leader keeps the history if that is impossible.
    */
   private boolean isWritableOrFull() {
     Switches switches = world.settings.switches();
@@ -229,7 +236,10 @@ final class Run {
         .allMatch(life -> life != null && life.serving && life.apply.view().appliedIndex() == last);
   }
 
-  /** The log may grow at any time: the write of a call that has timed out can still commit. */
+  /**
+   * Compares with the latest log, which may still grow because a write that timed out can commit at
+   * any time.
+   */
   private boolean watchersCaughtUp() {
     List<Change> committed = world.reference.changes();
     return world.followers.stream().allMatch(follower -> follower.hasReceived(committed));
@@ -257,7 +267,7 @@ final class Run {
     verdicts = report;
   }
 
-  /** Checks that each new element of a list came with its twin key, in one revision (P6). */
+  /** Checks that each list element was written in the same revision as its twin key (P6). */
   private static void wholeAppends(CommittedLog log, Report report) {
     Map<String, Long> twins = new HashMap<>();
     for (Change change : log.changes()) {
@@ -310,8 +320,7 @@ final class Run {
   }
 
   /**
-   * Creates a temporary directory, in memory if the system supports that, since no run depends on a
-   * real disk.
+   * Creates a temporary directory, in memory if possible, because no run depends on a real disk.
    */
   static Path directory() throws IOException {
     Path memory = Path.of("/dev/shm");

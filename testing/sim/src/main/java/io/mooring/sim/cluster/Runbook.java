@@ -7,12 +7,15 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The operator of a {@link MembershipRun}, who follows docs/reference/membership.md and tidies up
- * nothing: a flag that was set stays, and a script repeats {@code mooring init} for ever.
+ * The operator in a {@link MembershipRun}, who follows docs/reference/membership.md but never
+ * cleans up: a flag stays set, and a script keeps running {@code mooring init} forever.
  */
 final class Runbook {
 
-  /** Longer than a round of a search, so no answer of the stopped members is still in use. */
+  /**
+   * Longer than a cluster search round, so that no response from the stopped members is still in
+   * use.
+   */
   private static final long LEAST_STOP_NS = 3 * SECOND;
 
   private final MembershipRun run;
@@ -27,7 +30,7 @@ final class Runbook {
     this.random = world.random.split();
   }
 
-  /** Begins to run {@code mooring init} from time to time, if the servers need it. */
+  /** Starts running {@code mooring init} periodically, if the servers need it. */
   void start() {
     if (run.flags.state() == State.JOIN) {
       run.loop.timer(random.nextLong(12 * SECOND), this::init);
@@ -47,13 +50,13 @@ final class Runbook {
     return recovering;
   }
 
-  /** Follows "When a majority is lost for good", after some time. */
+  /** After a delay, follows the procedure under "Permanent loss of quorum". */
   void recoverLater() {
     recovering = true;
     run.loop.timer(random.nextLong(12 * SECOND), this::stopSurvivors);
   }
 
-  /** Half of the time, the empty servers are restarted as well. */
+  /** Stops the surviving members. Half of the time, it also restarts the empty servers. */
   private void stopSurvivors() {
     boolean restartsEmpty = random.nextBoolean();
     for (Server server : run.servers) {
@@ -68,7 +71,7 @@ final class Runbook {
     run.loop.timer(LEAST_STOP_NS + random.nextLong(8 * SECOND), this::recover);
   }
 
-  /** Takes any survivor, also one that lags or is a learner. */
+  /** Recovers from a random survivor, even one that lags or is a learner. */
   private void recover() {
     recovering = false;
     List<Server> survivors = run.servers.stream().filter(server -> server.disk.hasData).toList();
@@ -95,7 +98,7 @@ final class Runbook {
     chosen.start();
   }
 
-  /** Stops all servers, empties them, and lets them found a new cluster. */
+  /** Stops all servers, empties their disks, and lets them bootstrap a new cluster. */
   private void startOver() {
     world.count("started over");
     run.removeCopies();

@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A simulated server: an address, a disk that may be emptied or copied, and a supervisor that
- * starts its member with the same flags each time. It connects the classes of the package {@code
- * membership} and the {@link DirectoryGuard} as the {@code member} package does.
+ * always starts its member with the same flags. It wires up the {@code membership} package and the
+ * {@link DirectoryGuard} as the {@code member} package does.
  */
 final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
 
@@ -62,7 +62,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
   /** Whether its disk was replaced by an empty one. */
   boolean hasLostItsDisk;
 
-  /** The setting force-new-cluster. */
+  /** Whether {@code force-new-cluster} is set. */
   boolean forceFlag;
 
   /** The supervisor starts no process before this time. */
@@ -79,19 +79,19 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     List<String> formerPeers = List.of();
     PreviousStart previousStart = PreviousStart.WITHOUT_FLAG;
 
-    /** Where it has started last; null before the first start of its member. */
+    /** Where the member last started; null before its first startup. */
     @Nullable Location location;
 
-    /** Null until the server has found its place. */
+    /** Null until the server has bootstrapped or joined a cluster. */
     @Nullable Member member;
 
-    /** Whether it has joined by itself, and has never asked to vote. */
+    /** Whether the member joined automatically and has not yet requested promotion. */
     boolean joining;
 
-    /** Whether its member is known to have applied an entry. */
+    /** Whether the member is known to have applied an entry. */
     boolean hasData;
 
-    /** Whether {@code mooring recover} has run on it since its last start. */
+    /** Whether {@code mooring recover} has been run on this disk since the last startup. */
     boolean recovered;
 
     Disk(long id) {
@@ -115,16 +115,16 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     }
   }
 
-  /** A process that looks for its place. */
+  /** A process that is searching for its cluster. */
   record Search(SimLoop loop, ClusterSearch search) {}
 
-  /** A process that has its place. */
+  /** A process that is running as a cluster member. */
   record Running(Incarnation life, DirectoryGuard guard, JoinService newcomers) {}
 
   /**
    * Creates a server with an empty disk.
    *
-   * @param settingsNumber of the server whose name and peer URL it has; usually its own
+   * @param settingsNumber the number of the server whose name and peer URL it uses; usually its own
    */
   Server(
       World world,
@@ -143,22 +143,22 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     this.disk = emptyDisk();
   }
 
-  /** The id that the member has or is going to have. */
+  /** Returns the ID that the member has or will have. */
   long memberId() {
     return flags.state() != State.NEW ? MemberIds.automatic(disk.ids.getOwn()) : number;
   }
 
-  /** Returns the process, if it runs and has its place. */
+  /** Returns the process if it is running as a cluster member, or null. */
   @Nullable Running process() {
     return process != null && process.life.equals(process.life.member.life()) ? process : null;
   }
 
-  /** Returns the process, if it runs and looks for its place. */
+  /** Returns the process if it is searching for its cluster, or null. */
   @Nullable Search search() {
     return search;
   }
 
-  /** Whether a start is refused, since the disk is a copy of another server's. */
+  /** Whether startup would fail because the disk is a copy of another server's. */
   boolean refusesItsDisk() {
     return disk.location != null && CopyDecision.isCopy(disk.location, false, location(), "");
   }
@@ -193,7 +193,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     }
   }
 
-  /** Ends the process, and returns the disk that it has used. */
+  /** Kills the process, replaces its disk, and returns the old disk. */
   Disk swapDisk(Disk other) {
     crash(true);
     Disk old = disk;
@@ -211,7 +211,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     return new Disk(world.random.nextLong() | 1);
   }
 
-  /** Takes back a start that has promised nothing. */
+  /** Starts over with an empty disk, undoing a startup that has not yet promised anything. */
   void beginAnew() {
     Disk old = swapDisk(emptyDisk());
     disk.met = old.met;
@@ -253,7 +253,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     disk.member = member;
     disk.clusterId = place.clusterId();
     disk.joining = joining.learners().contains(member.id);
-    // As on a real disk, the place is taken before the member connects.
+    // As with a real disk, the membership is recorded before the member connects.
     network.loop.execute(
         () -> {
           if (!up() && world.nowNs() >= downUntilNs) {
@@ -320,7 +320,10 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     disk.location = location();
   }
 
-  /** TCP would repeat a lost packet in time, so only a partition stops these calls. */
+  /**
+   * Starts announcing the cluster. Only a partition blocks these calls, because TCP would
+   * retransmit a lost packet in time.
+   */
   private void announce(Incarnation life) {
     KnownCluster self =
         KnownCluster.newBuilder().setClusterId(disk.clusterId).addPeerUrls(url).build();
@@ -372,7 +375,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
                 (newcomers, deadlineNs) -> newcomers.promote(life.member.id, deadlineNs)));
   }
 
-  // Calls of a newcomer.
+  // Calls made by a joining member.
 
   @Override
   public Future<ClusterDescription> describe(String to, DescribeCluster request, long timeoutNs) {
@@ -390,9 +393,9 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
         other -> other.asLeader((newcomers, endNs) -> newcomers.join(request, false, endNs)));
   }
 
-  // What other servers bring about.
+  // Requests and events from other servers.
 
-  /** Takes the request of {@code mooring init}. */
+  /** Handles a {@code mooring init} request. */
   Future<InitAnswer> init() {
     InitRequest request =
         InitRequest.newBuilder().setTokenDigest(Newcomer.tokenDigest(TOKEN)).build();
@@ -436,7 +439,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     return life.serving && life.raft.status().leaderId() == life.member.id;
   }
 
-  /** Takes the greeting or a ping of a running member, and returns whether it is accepted. */
+  /** Handles a greeting or ping from a running member, and returns whether it is accepted. */
   boolean greetedBy(Server other) {
     Running caller = Objects.requireNonNull(other.process());
     Running running = process();
@@ -490,7 +493,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
         });
   }
 
-  /** The links of a member, which are up only to a process that runs. */
+  /** A member's peer links. A link is up only if a process is running at its other end. */
   private final class Links implements MemberLinks {
     private final Incarnation life;
 

@@ -12,15 +12,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls between the {@link Server}s of a cluster, which go to peer URLs. The messages of Raft
- * go to member ids, through the {@link Network}.
+ * Carries the calls between a cluster's {@link Server}s, which are addressed by peer URL. Raft
+ * messages are addressed by member ID, and use the {@link Network}.
  */
 final class ServerNetwork {
 
-  /** The machines that the name service knows, the founders first. */
+  /** The machines whose names resolve, initial members first. */
   final List<Server> servers;
 
-  /** The loop of the calls, which belongs to no server. */
+  /** The loop that delivers calls. It belongs to no server. */
   final SimLoop loop;
 
   private final Settings settings;
@@ -35,13 +35,13 @@ final class ServerNetwork {
     this.random = world.random.split();
   }
 
-  /** Cuts these servers off from all others. */
+  /** Partitions these servers from all others. */
   void partition(Collection<Server> side) {
     cutOff.clear();
     cutOff.addAll(side);
   }
 
-  /** Ends all faults for good. */
+  /** Permanently ends all faults. */
   void calm() {
     calm = true;
     cutOff.clear();
@@ -51,13 +51,13 @@ final class ServerNetwork {
     return cutOff.contains(from) == cutOff.contains(to);
   }
 
-  /** Sends a request and its answer, either of which may be lost. */
+  /** Sends a request and returns its response. Either may be lost. */
   <T> Future<T> call(
       Server from, SimLoop caller, String url, long timeoutNs, Function<Server, Future<T>> serve) {
     return call(from, caller, url, timeoutNs, serve, calm ? 0 : settings.lossPercent());
   }
 
-  /** Sends a request and its answer, which only a partition stops. */
+  /** Like {@link #call}, but only a partition can block the request or response. */
   <T> Future<T> callWithoutLoss(
       Server from, SimLoop caller, String url, long timeoutNs, Function<Server, Future<T>> serve) {
     return call(from, caller, url, timeoutNs, serve, 0);
@@ -72,7 +72,7 @@ final class ServerNetwork {
       int lossPercent) {
     Promise<T> answer = caller.promise();
     caller.timer(timeoutNs, () -> answer.tryFail("no answer in time"));
-    // Each machine resolves its own name to itself, also one that the name service does not know.
+    // Every machine resolves its own name to itself, even if no other machine can resolve it.
     Server to = from.url.equals(url) ? from : serverAt(url);
     if (to != null) {
       pass(

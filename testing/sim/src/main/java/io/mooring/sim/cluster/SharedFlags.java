@@ -5,10 +5,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 
-/** The flags that all simulated servers have, at every start. Servers are numbered from 1. */
+/** The flags that all simulated servers use at every startup. Servers are numbered from 1. */
 record SharedFlags(State state, int founderCount) {
 
-  /** The values of initial-cluster-state. */
+  /** The values of {@code initial-cluster-state}. */
   enum State {
     NEW,
     AUTO,
@@ -19,7 +19,7 @@ record SharedFlags(State state, int founderCount) {
     return "m" + number;
   }
 
-  /** Returns initial-cluster: the peer URLs of the founders, by name. */
+  /** Returns {@code initial-cluster}: the peer URLs of the initial members, by name. */
   SortedMap<String, List<String>> founders() {
     SortedMap<String, List<String>> founders = new TreeMap<>();
     for (int number = 1; number <= founderCount; number++) {
@@ -28,7 +28,10 @@ record SharedFlags(State state, int founderCount) {
     return founders;
   }
 
-  /** Returns the founders of a cluster in the state new, whose ids are their numbers. */
+  /**
+   * Returns the initial members for state {@code new}, in which each member's ID is its server
+   * number.
+   */
   List<io.mooring.api.etcdserverpb.Member> fixedFounders() {
     return IntStream.rangeClosed(1, founderCount)
         .mapToObj(

@@ -7,12 +7,12 @@ import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 
 /**
- * The heap and the disk of a member, as admission sees them. In some lives they are so small that
- * the deletes of {@link LeaseHolder} are refused, and expiries are postponed.
+ * A member's heap and disk as admission control sees them. In some processes they are so small that
+ * the deletes of {@link LeaseHolder} are rejected and expiries are postponed.
  */
 final class SimulatedCapacity {
 
-  /** Keys of {@link LeaseHolder} that a small heap can delete at once. */
+  /** The number of {@link LeaseHolder} keys that a small heap can delete in one request. */
   static final int SMALL_HEAP_KEYS = 3;
 
   static final int SMALL_HEAP_BYTES = 9_000;
@@ -21,10 +21,10 @@ final class SimulatedCapacity {
 
   private static final long DISK_BYTES = 1 << 20;
 
-  /** With at most this much, such a disk counts as full, and has room for few deletes or none. */
+  /** Upper bound on the free space of a full disk, which leaves room for few deletes or none. */
   private static final long MOST_FREE_BYTES = 32 << 10;
 
-  /** Whether the engine is on the disk of the log, which a fault may fill. */
+  /** Whether the engine shares the Raft log's disk, which a fault may fill. */
   private final boolean sharedDisk;
 
   private final boolean smallHeap;
@@ -38,7 +38,7 @@ final class SimulatedCapacity {
     sharedDisk = life.member.random.nextBoolean();
   }
 
-  /** Returns the heap that the changes of one revision may take. */
+  /** Returns how much heap the changes of one revision may use. */
   long revisionBytes() {
     return smallHeap ? SMALL_HEAP_BYTES : ClusterCapacity.UNLIMITED;
   }
@@ -49,12 +49,15 @@ final class SimulatedCapacity {
         : UNKNOWN_DISK;
   }
 
-  /** Returns whether the heap is small and the engine on disk; one in memory admits any delete. */
+  /**
+   * Returns whether the heap is small and the engine is disk-based. The {@code memory} engine
+   * admits any delete.
+   */
   boolean limitsDeletes() {
     return smallHeap && life.member.engine != EngineKind.MEMORY;
   }
 
-  /** Reports to a random member, as pings do, and does so again after a while. */
+  /** Periodically reports this member's capacity to a random member, as pings do. */
   void report() {
     World world = life.world;
     Member member = life.member;

@@ -23,7 +23,11 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
 
-/** Connects the replica of a process to the simulated {@link Network}, and to the checks. */
+/**
+ * Connects a process's replica to the simulated {@link Network} and to the invariant checks. Unlike
+ * Raft's links, those from {@link #links} always know whether a process is running at the other
+ * end.
+ */
 final class SimulatedPeers implements Peers, LeaderClient {
 
   private final Incarnation life;
@@ -36,7 +40,10 @@ final class SimulatedPeers implements Peers, LeaderClient {
     this.world = life.world;
   }
 
-  /** The network finds both through the process, since it outlives them. */
+  /**
+   * Does nothing. The network outlives both objects, so it looks them up through the current
+   * process.
+   */
   @Override
   public void connect(RaftDriver messages, SnapshotSink snapshots) {}
 
@@ -106,8 +113,9 @@ final class SimulatedPeers implements Peers, LeaderClient {
     return new SlowLoading(snapshots);
   }
 
-  /** Unlike those of Raft, these links always know whether a process is at the other end. */
-  /** Simulated members publish no URLs, but all of them have clients. */
+  /**
+   * Adds a placeholder client URL, because simulated members all serve clients but publish no URLs.
+   */
   @Override
   public List<io.mooring.api.etcdserverpb.Member> members(View view) {
     return view.members().list().stream()
@@ -162,7 +170,10 @@ final class SimulatedPeers implements Peers, LeaderClient {
     throw new AssertionError("simulated clients make no such call");
   }
 
-  /** Tells the checks of a member that gets no snapshot, because this store is disputed. */
+  /**
+   * Notifies the checks when a member is denied a Raft snapshot because this member has a state
+   * hash mismatch.
+   */
   private final class ObservedSource implements SnapshotSource {
     private final long to;
     private final SnapshotSource source;
@@ -189,7 +200,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
     }
   }
 
-  /** Delays the loading of a received snapshot, as if its size were gigabytes. */
+  /** Delays loading a received Raft snapshot, as if it were gigabytes in size. */
   private final class SlowLoading implements SnapshotTransport {
     private final SnapshotService snapshots;
 

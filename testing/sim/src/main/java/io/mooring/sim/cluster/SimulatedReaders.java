@@ -6,7 +6,7 @@ import io.mooring.read.ReaderPool;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
-/** The readers of a simulated member: one loop, whose queue is full at random. */
+/** A simulated member's reader pool: a single loop whose queue is randomly full. */
 final class SimulatedReaders implements ReaderPool.Reporting {
 
   private final Loop loop;

@@ -13,7 +13,7 @@ import io.mooring.snapshot.EngineDirectories;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** The open files of a process, on the simulated disks of its {@link Member}. */
+/** A process's open files, on the simulated disks of its {@link Member}. */
 record SimulatedStorage(
     Incarnation life, MvccEngine engine, SegmentLog log, EngineListener successorListener)
     implements Environment.Storage, StateComparison.Store {
@@ -43,7 +43,7 @@ record SimulatedStorage(
     return life.capacity.engineDisk();
   }
 
-  /** The log itself reports that it has found no space. */
+  /** Returns an unknown size, because the Raft log itself reports when it runs out of space. */
   @Override
   public DiskSpace.Disk logDisk() {
     return SimulatedCapacity.UNKNOWN_DISK;

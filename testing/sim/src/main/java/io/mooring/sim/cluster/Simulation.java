@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates one cluster after another, each from the next seed, and prints one line for each, or
- * the end of the trace of the first one that breaks a promise.
+ * Simulates one cluster per seed, in sequence, and prints one line for each. At the first run that
+ * violates a guarantee, it prints the end of the trace and stops.
  */
 public final class Simulation {
 
@@ -28,10 +28,10 @@ public final class Simulation {
   private volatile boolean interrupted;
 
   /**
-   * Prepares the runs.
+   * Creates a simulation.
    *
-   * @param lengthSeconds simulated time in which faults occur in each run
-   * @param engine one of {@link #engines}; null lets each seed choose
+   * @param lengthSeconds the simulated time during which each run injects faults
+   * @param engine one of {@link #engines}, or null to let each seed choose
    */
   public Simulation(PrintStream out, long lengthSeconds, @Nullable String engine) {
     this.out = out;
@@ -51,11 +51,12 @@ public final class Simulation {
   }
 
   /**
-   * Runs seeds until there have been enough, the time is up, or a signal stops the process. Once.
+   * Runs consecutive seeds until the requested number is reached, the time is up, or a signal stops
+   * the process. May be called only once.
    *
-   * @param limitNs real time after which no further run begins
-   * @return the exit code: 1 if a guarantee is broken
-   * @throws IOException if there is no directory for temporary files
+   * @param limitNs the real time after which no new run starts
+   * @return the exit code, which is 1 if a guarantee was violated
+   * @throws IOException if no temporary directory can be created
    */
   public int run(long first, long seeds, long limitNs) throws IOException {
     Thread hook = new Thread(this::interrupt, "interruption");
@@ -101,7 +102,7 @@ public final class Simulation {
     return interrupted ? INTERRUPTED : 0;
   }
 
-  /** Returns what happened in a run that kept all promises. */
+  /** Returns the summary line for a run that passed. */
   private static String line(long seed, Run.Result result) {
     Report report = result.report();
     String faults =
@@ -126,7 +127,7 @@ public final class Simulation {
         faults.isEmpty() ? "no faults" : "faults: " + faults);
   }
 
-  /** Ends the present run at a signal and waits until its files are deleted. */
+  /** Handles a signal by canceling the current run and waiting until its files are deleted. */
   private void interrupt() {
     interrupted = true;
     try {

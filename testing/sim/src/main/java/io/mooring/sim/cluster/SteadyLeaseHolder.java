@@ -7,9 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A healthy client, which renews a short lease at all members without a pause. Only a fault may end
- * that lease: no quota, alarm, compaction, change of members or hand-over. {@link LeaseHistory}
- * judges the renewals that were answered; this also finds those that should have been.
+ * A healthy client that continuously renews a short lease through all members. Only a fault may
+ * cause that lease to expire, never a quota, alarm, compaction, membership change or leadership
+ * transfer. {@link LeaseHistory} checks the renewals that succeeded, while this class also detects
+ * those that should have.
  */
 final class SteadyLeaseHolder {
 
@@ -41,7 +42,10 @@ final class SteadyLeaseHolder {
     stopped = true;
   }
 
-  /** A fault explains the end unless a renewal that was sent after all faults has been answered. */
+  /**
+   * Returns whether the lease has expired. A fault can explain that only if no renewal sent after
+   * the last fault has succeeded.
+   */
   private boolean hasEnded(Granted lease) {
     boolean unexplained = lease.lastRenewedNs() > world.injector.calmSinceNs();
     if (unexplained) {

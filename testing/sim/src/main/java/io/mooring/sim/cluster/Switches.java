@@ -3,14 +3,14 @@ package io.mooring.sim.cluster;
 import java.util.SplittableRandom;
 
 /**
- * The protections and operations that only some runs have. Each can hide a bug elsewhere: a full
- * store refuses the writes that would show it, and a compaction ends the watchers.
+ * The safeguards and operations that only some runs enable, because each can mask other bugs. A
+ * full store rejects the writes that would expose them, and a compaction cancels watchers.
  *
- * @param quotaBytes of each member; 0 for none
+ * @param quotaBytes each member's quota; 0 for none
  * @param retentionNs the age at which the leader compacts history; 0 for never
- * @param compactionBySpace whether the leader drops history that does not fit
- * @param cleanRestarts whether the operator stops members, and starts them again
- * @param exitOnRemoval whether a member stops when it finds itself removed
+ * @param compactionBySpace whether the leader compacts history that does not fit
+ * @param cleanRestarts whether the operator restarts members gracefully
+ * @param exitOnRemoval whether a member exits when it detects its own removal
  * @param mixedReleases whether half of the processes behave like the {@link PreviousRelease}
  */
 record Switches(
@@ -23,7 +23,7 @@ record Switches(
 
   static final Switches OFF = new Switches(0, 0, false, false, false, false);
 
-  /** The history of a run reaches such a quota within seconds. */
+  /** Small enough for a run's history to fill it within seconds. */
   static final long MIN_QUOTA_BYTES = 16 << 10;
 
   static Switches random(SplittableRandom random) {

@@ -10,9 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Records the events of a run in order: all of them in a hash, and the last ones as text. Answers
- * to clients and details, such as messages between members, are so frequent that they are kept
- * apart. Otherwise they would displace the faults that explain them.
+ * Records a run's events in order: all of them in a hash, and the most recent as text. Client
+ * responses and details such as peer messages are so frequent that they have separate buffers.
+ * Otherwise they would push out the faults that explain them.
  */
 final class Trace {
 
@@ -38,9 +38,9 @@ final class Trace {
   }
 
   /**
-   * Creates a trace without events.
+   * Creates an empty trace.
    *
-   * @param clock the time of the simulator
+   * @param clock the simulator's clock
    */
   Trace(LongSupplier clock) {
     this.clock = clock;
@@ -49,13 +49,13 @@ final class Trace {
   /**
    * Records an event.
    *
-   * @param what a constant with a {@code %d} for each number
+   * @param what a constant format string with one {@code %d} per number
    */
   void note(String what, long... numbers) {
     add(tail, KEPT, () -> text(what, numbers), what, numbers);
   }
 
-  /** Records the answer to a client. Its text is made only when it is printed. */
+  /** Records a response to a client. Its text is built only if it is printed. */
   void answer(Supplier<String> text, String what, long... numbers) {
     add(answers, KEPT_ANSWERS, text, what, numbers);
   }
@@ -77,7 +77,7 @@ final class Trace {
     to.addLast(new Event(events++, nowNs, text));
   }
 
-  /** Returns the hash of all events. Equal runs have equal hashes, in any process. */
+  /** Returns the hash of all events. Identical runs have the same hash in any process. */
   long hash() {
     return hash;
   }

@@ -8,13 +8,13 @@ import io.mooring.simulated.SimScheduler.SimLoop;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a snapshot from one process to another in chunks, as the {@code peer} package does. The
- * transmission is resumed when its connection breaks. It fails when either process dies or the link
- * between them stays broken. It reports its end to the sender exactly once, unless it is canceled.
+ * Sends a Raft snapshot from one process to another in chunks, as the {@code peer} package does.
+ * The transfer resumes if its connection breaks, and fails if either process dies or the link
+ * between them stays down. Unless it is canceled, it notifies the sender exactly once when it ends.
  */
 final class Transmission {
 
-  /** The term of a snapshot for a repair, which no Raft has requested. */
+  /** The term of a snapshot that is sent for a repair instead of at Raft's request. */
   static final long REPAIR_TERM = 0;
 
   private static final int MAX_RESUMES = 5;
@@ -37,7 +37,7 @@ final class Transmission {
   private int resumes;
   private boolean over;
 
-  /** The process at the other end, which runs Raft or repairs its member. */
+  /** The receiving process, which is either running Raft or repairing its member. */
   record Receiver(Member member, SimLoop peerLoop, SnapshotSink sink) {}
 
   Transmission(Network network, Incarnation from, long toId, long term, SnapshotSource source) {
@@ -144,7 +144,7 @@ final class Transmission {
               }
               if (last) {
                 there.member.engines.incomingFlaw = from.diverged ? Flaw.DIVERGED : Flaw.NONE;
-                arriving = null; // from here on, consensus decides
+                arriving = null; // from here on, Raft decides
                 sink.install()
                     .onComplete(
                         done -> {
@@ -164,7 +164,10 @@ final class Transmission {
     next();
   }
 
-  /** Opens another connection after a delay. The receiver notices only every other break. */
+  /**
+   * Handles a broken connection by reconnecting after a delay. The receiver notices only every
+   * second break.
+   */
   void broken() {
     SnapshotSource.Opened state = opened;
     if (over || state == null || !window.isResumable() || ++resumes > MAX_RESUMES) {
@@ -202,7 +205,7 @@ final class Transmission {
     }
   }
 
-  /** Ends the transmission, after success as well as failure, and reports this to the sender. */
+  /** Ends the transfer, whether it succeeded or failed, and notifies the sender. */
   void fail() {
     if (!over) {
       cancel();
@@ -212,7 +215,7 @@ final class Transmission {
     }
   }
 
-  /** Ends the transmission without a report to the sender. */
+  /** Ends the transfer without notifying the sender. */
   void cancel() {
     if (over) {
       return;

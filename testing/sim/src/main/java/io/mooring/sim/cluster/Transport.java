@@ -16,18 +16,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries requests from clients to a member's services, and replies back. It loses some of them
- * without any error.
+ * Delivers client requests to a member's services, and the responses back. It silently drops some
+ * of each.
  */
 final class Transport {
 
-  /** How long a client waits for an answer. */
+  /** How long a client waits for a response. */
   private static final long TIMEOUT_NS = 3 * Settings.SECOND;
 
   private final World world;
   private final SplittableRandom random;
 
-  /** The event loop of all clients. */
+  /** The event loop that all clients share. */
   final SimLoop loop;
 
   boolean calm;
@@ -55,13 +55,14 @@ final class Transport {
     this.loop = world.scheduler.loop("clients");
   }
 
-  /** Returns whether every call has been answered or has timed out. */
+  /** Returns whether every request has received a response or timed out. */
   boolean isIdle() {
     return openCalls == 0;
   }
 
   /**
-   * Sends a request to a member once and passes the answer to {@code done} on the clients' loop.
+   * Sends a request to a member without retrying, and passes the response to {@code done} on the
+   * clients' loop.
    */
   <R extends MessageLite> void call(
       Member to,
@@ -74,7 +75,7 @@ final class Transport {
         done);
   }
 
-  /** Sends a request to a member once; its answer needs no parsing. */
+  /** Like {@link #call}, for a response that needs no parsing. */
   <R> void ask(
       Member to, BiFunction<Incarnation, CallContext, Future<R>> ask, Consumer<Answer<R>> done) {
     openCalls++;
@@ -100,7 +101,7 @@ final class Transport {
         .onComplete(
             world.checked(
                 result -> {
-                  if (life.flaw != Flaw.NONE) { // damage can be served until it is found
+                  if (life.flaw != Flaw.NONE) { // corrupt data can be served until it is detected
                     pass(() -> once.settle(new Answer<>(Outcome.UNKNOWN, null)));
                     return;
                   }

@@ -21,9 +21,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that watches a prefix through one stream at a time. It moves from member to member, and
- * it sometimes reads slowly. When a compaction removes revisions that the client still needs, the
- * client starts a new tape.
+ * A client that watches a prefix through one stream at a time. It moves between members, and
+ * sometimes reads slowly. If a compaction removes revisions that it still needs, it starts a new
+ * {@link WatchTape}.
  */
 final class WatchingClient {
 
@@ -65,13 +65,13 @@ final class WatchingClient {
         });
   }
 
-  /** Closes the stream and opens no other one. */
+  /** Closes the stream and opens no more. */
   void stop() {
     stopped = true;
     leave();
   }
 
-  /** Opens a stream if there is none, and closes the present one now and then. */
+  /** Opens a stream if there is none, and occasionally closes the current one. */
   private void look() {
     Stream now = stream;
     if (now != null && (now.life.member.life() != now.life || (!stays && random.nextInt(3) == 0))) {
@@ -89,7 +89,7 @@ final class WatchingClient {
     }
   }
 
-  /** Keeps the present stream from now on, unless its member dies. */
+  /** Keeps the current stream from now on, unless its member dies. */
   void stay() {
     stays = true;
   }
@@ -102,7 +102,7 @@ final class WatchingClient {
     }
   }
 
-  /** Returns whether the client has reached the last of the changes that match its prefix. */
+  /** Returns whether the client has received the last change that matches its prefix. */
   boolean hasReceived(List<Change> changes) {
     return changes.stream()
         .noneMatch(change -> change.revision() > lastRevision && change.key().startsWith(prefix));
@@ -113,7 +113,7 @@ final class WatchingClient {
       return;
     }
     if (from.life.flaw != Flaw.NONE) {
-      leave(); // damage can be served until it is found
+      leave(); // corrupt data can be served until it is detected
       return;
     }
     if (response.getCanceled()) {
@@ -137,8 +137,7 @@ final class WatchingClient {
   }
 
   /**
-   * Starts a new tape at the compacted revision, since the events before it are no longer
-   * available.
+   * Starts a new recording at the compact revision, because earlier events are no longer available.
    */
   private void compacted(long revision) {
     ReferenceStore.that(
@@ -248,7 +247,7 @@ final class WatchingClient {
       if (response == null) {
         return;
       }
-      // Responses of one stream arrive in order, so only the reading of a response is delayed.
+      // A stream's responses arrive in order, so only reading them is delayed.
       world.transport.loop.execute(() -> heard(this, response));
       if (wasFull && session != null && !closed) {
         wasFull = false;

@@ -26,9 +26,7 @@ import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One simulated run: its members, network, clients and faults. This class also advances the time.
- */
+/** The members, network, clients and faults of one simulated run. This class also advances time. */
 final class World implements AutoCloseable {
 
   private static final int CLIENTS = 9;
@@ -70,7 +68,7 @@ final class World implements AutoCloseable {
   /**
    * Creates a cluster whose members have not started yet.
    *
-   * @param root an empty directory for engines
+   * @param root an empty directory for the engines' files
    */
   World(long seed, Path root, SplittableRandom random, Settings settings) {
     this.seed = seed;
@@ -117,8 +115,8 @@ final class World implements AutoCloseable {
   }
 
   /**
-   * Forgets the history after an entry, as a recovery does. No member that has more of it may run
-   * again.
+   * Discards the history after {@code lastIndex}, as a recovery does. No member that has later
+   * entries may run again.
    */
   void rewind(long lastIndex) {
     try (ReferenceStore former = reference) {
@@ -142,7 +140,7 @@ final class World implements AutoCloseable {
     counts.merge(what, 1, Integer::sum);
   }
 
-  /** Counts a fault for the report about the run. */
+  /** Counts a fault for the run's report. */
   void fault(String kind) {
     count(kind);
     faults.merge(kind, 1, Integer::sum);
@@ -156,7 +154,10 @@ final class World implements AutoCloseable {
     return made;
   }
 
-  /** Returns a copy of a member's disk, as after a loss of power. It is not put in. */
+  /**
+   * Returns a copy of a member with its disk as it would be after a power failure. The copy is not
+   * added to the cluster.
+   */
   Member copy(Member original) {
     Member copy = new Member(this, original.id, root.resolve("copy-" + disks++), original.joining);
     copy.founding = original.founding;
@@ -170,7 +171,7 @@ final class World implements AutoCloseable {
     all = List.copyOf(members.values());
   }
 
-  /** Cuts the power of a member, and takes its disk away until {@link #putIn}. */
+  /** Cuts a member's power, and removes it and its disk until {@link #putIn} is called. */
   void takeOut(Member member) {
     crash(member, true);
     members.remove(member.id);
@@ -224,7 +225,7 @@ final class World implements AutoCloseable {
     }
   }
 
-  /** Deletes a removed member and its disk for good. */
+  /** Permanently deletes a removed member and its disk. */
   void bury(Member member) {
     crash(member, false);
     member.buried = true;
@@ -250,7 +251,10 @@ final class World implements AutoCloseable {
     life.member.appliedIndex = Math.max(life.member.appliedIndex, entry.index());
   }
 
-  /** Ends a damaged member, with a mark if the cause is a proof. Any other end fails the run. */
+  /**
+   * Handles a fatal error. A corrupt member exits, and is marked if the cause proves the
+   * corruption. Any other fatal error fails the run.
+   */
   void fatal(Member member, String where, Throwable cause) {
     Damage proven = Damage.provenBy(cause);
     Incarnation life = member.life();
@@ -287,7 +291,7 @@ final class World implements AutoCloseable {
 
   // Time.
 
-  /** Advances the time. */
+  /** Advances time by {@code forNs}. */
   void run(long forNs) {
     long untilNs = nowNs() + forNs;
     while (nowNs() < untilNs) {
@@ -296,14 +300,14 @@ final class World implements AutoCloseable {
   }
 
   /**
-   * Advances the time until a condition holds; fails if that takes longer than {@code atMostNs}.
+   * Advances time until a condition holds, and fails if that takes longer than {@code atMostNs}.
    */
   void await(String what, long atMostNs, BooleanSupplier condition) {
     runUntil(atMostNs, condition);
     that(condition.getAsBoolean(), () -> "P23 it took too long: " + what + "; " + standings());
   }
 
-  /** Advances the time until a condition holds, or until {@code atMostNs} have passed. */
+  /** Advances time until a condition holds or {@code atMostNs} has elapsed. */
   void runUntil(long atMostNs, BooleanSupplier condition) {
     long untilNs = nowNs() + atMostNs;
     while (!condition.getAsBoolean() && nowNs() < untilNs) {
@@ -340,12 +344,12 @@ final class World implements AutoCloseable {
   }
 
   /**
-   * Crashes each member whose disk failed a sync (S2), and data that was not synced before is lost.
-   * Stops each member that found no room on its disk.
+   * Handles a Raft log failure. Crashes each member whose disk failed a sync (S2), which loses its
+   * unsynced data, and stops each member that ran out of disk space.
    */
   void syncFailed(LogException thrown) {
     boolean planned = false;
-    for (Member member : all) { // also those that have not noticed the failure yet
+    for (Member member : all) { // including those that have not noticed the failure yet
       if (member.disk.syncs() >= member.disk.failSync) {
         fault("sync failed");
         crash(member, true);

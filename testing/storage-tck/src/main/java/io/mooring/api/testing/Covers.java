@@ -6,14 +6,14 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Names the rules of docs/reference/guarantees.md, docs/internals/invariants.md and
- * testing/README.md (P1, S5, B12 and so on) that a test proves. The build fails if a rule has
- * neither a test nor a reason. The test must contain an assertion that fails when the rule is
- * broken.
+ * Lists the rules that a test proves, by their IDs (such as P1, S5 or B12) in
+ * docs/reference/guarantees.md, docs/internals/invariants.md and testing/README.md. The build fails
+ * if a rule has neither a test nor a documented reason for having none. The test must contain an
+ * assertion that fails when the rule is violated.
  */
 @Target({ElementType.METHOD, ElementType.TYPE})
 @Retention(RetentionPolicy.RUNTIME)
 public @interface Covers {
-  /** The ids of the rules. */
+  /** The rule IDs. */
   String[] value();
 }

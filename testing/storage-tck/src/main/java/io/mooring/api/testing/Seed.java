@@ -3,8 +3,8 @@ package io.mooring.api.testing;
 import java.security.SecureRandom;
 
 /**
- * The seed of a random test. It is the same in every build, so that a commit passes or fails by
- * itself. Long runs ask for other ones with {@code -Dseeds=new}.
+ * Provides the seed for a randomized test. The seed is the same in every build, so that the result
+ * depends only on the commit. Long runs request fresh seeds with {@code -Dseeds=new}.
  */
 public final class Seed {
 
@@ -15,7 +15,7 @@ public final class Seed {
   /**
    * Returns the seed, which a failing test must print.
    *
-   * @param property the system property that names the seed of a run to repeat
+   * @param property the system property that overrides the seed, to reproduce a run
    */
   public static long of(String property) {
     boolean fresh = "new".equals(System.getProperty("seeds"));

@@ -3,8 +3,8 @@ package io.mooring.api.testing;
 import java.util.List;
 
 /**
- * How much a random or large test tries. {@code mvn verify} and the gate run its short form, by
- * {@code -Dvolume=short}; every other run has the full one.
+ * Controls the size of randomized and large tests. {@code mvn verify} and the gate select the short
+ * form with {@code -Dvolume=short}, and all other runs use the full form.
  */
 public final class Volume {
 
@@ -16,7 +16,7 @@ public final class Volume {
     return SHORT;
   }
 
-  /** Returns the number of rounds, keys or the like for this run. */
+  /** Returns the value for this run's form, such as a number of rounds or keys. */
   public static int of(int inShortForm, int inFullForm) {
     return SHORT ? inShortForm : inFullForm;
   }

@@ -17,7 +17,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What compaction removes, what it keeps, and when. */
+/** Tests what compaction removes, what it keeps, and when. */
 abstract class CompactionCases extends ContractCases {
 
   private static final byte[] FIRST = {};
@@ -42,7 +42,7 @@ abstract class CompactionCases extends ContractCases {
     }
     reopen();
     assertEqualsModel(engine(), store.model());
-    // The keys are created again, and then their tombstones are compacted too.
+    // Recreate the keys, and then compact their tombstones too.
     store.put("gone at", "2").put("gone before", "2").commit();
     assertEqualsModel(engine(), store.model());
     store.commit(store.revision());
@@ -140,7 +140,7 @@ abstract class CompactionCases extends ContractCases {
     store.commit();
     store.commit(store.revision());
     reclaimTo(store.revision());
-    // Two versions of a, the one of b, and its tombstone.
+    // Two versions of a, one version of b, and b's tombstone.
     assertThat(engine().stats().removedVersions()).isEqualTo(4);
   }
 

@@ -22,7 +22,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Readers on their own threads during commits, compaction and reclaiming. */
+/**
+ * Tests readers on other threads during commits, compaction and space reclamation. The small tables
+ * are tested separately, because their rows have no revision by which a read could exclude newer
+ * ones.
+ */
 abstract class ConcurrencyCases extends MetamorphicCases {
 
   private static final int KEYS = 60;
@@ -55,8 +59,7 @@ abstract class ConcurrencyCases extends MetamorphicCases {
     }
   }
 
-  /** Rows of small tables have no revision by which a read could leave out newer ones. */
-  /** Each reader thread of a member holds a snapshot, and there is one for each processor. */
+  /** A member has one reader thread per CPU, and each holds a snapshot. */
   @Test
   void burstsOfSnapshotsUseNothingUp() {
     store.put("key", "value").commit();
@@ -125,7 +128,10 @@ abstract class ConcurrencyCases extends MetamorphicCases {
     }
   }
 
-  /** Each revision r writes five keys with the text r, and the text r into the row "revision". */
+  /**
+   * Each revision r changes five keys, using r as the value of each put, and writes r to the row
+   * "revision".
+   */
   private void writeRevisions(Random random, AtomicLong reads) {
     for (int i = 0; i < COMMITS || (reads.get() < 50 && i < COMMITS * 100); i++) {
       store.next();

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** The contract of batches, snapshots and cursors. */
+/** Tests the contracts of batches, snapshots and cursors. */
 abstract class ContractCases extends TckBase {
 
   private static final byte[] FIRST = {};
@@ -274,7 +274,7 @@ abstract class ContractCases extends TckBase {
     assertThat(stats.heapBytes()).isGreaterThanOrEqualTo(0);
   }
 
-  /** The alarm NOSPACE rests on these figures. */
+  /** The NOSPACE alarm relies on these statistics. */
   @Test
   @Covers("S20")
   void theFiguresOfSpaceAgreeAfterScatteredDeletes() {

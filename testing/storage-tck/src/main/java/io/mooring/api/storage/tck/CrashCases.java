@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Restarts after an orderly close and after crashes. */
+/** Tests restarts after a clean close and after crashes. */
 abstract class CrashCases extends KeyCases {
 
   @Test
@@ -55,7 +55,9 @@ abstract class CrashCases extends KeyCases {
         });
   }
 
-  /** Commits with a few changes and one table row each, and a compaction now and then. */
+  /**
+   * Makes commits that each have a few changes and one table row, and occasionally a compaction.
+   */
   private void fill(Random random, int commits) {
     for (int i = 0; i < commits; i++) {
       for (int j = random.nextInt(4); j > 0; j--) {

@@ -18,9 +18,9 @@ import java.nio.file.Path;
 import java.util.ServiceLoader;
 
 /**
- * The process that {@link EngineCrashTck} kills. It applies the entries of {@link CrashModel} to an
- * engine, starting where the engine stopped, until it is killed. Each time the engine reports a
- * durable index, it prints a line {@code durable <index>} before the listener returns.
+ * The child process that {@link EngineCrashTck} kills. It applies the entries of {@link CrashModel}
+ * to an engine, starting from the engine's applied index, until it is killed. Whenever the engine
+ * reports a durable index, it prints the line {@code durable <index>} before the listener returns.
  *
  * <p>Arguments: engine name, directory, seed.
  */
@@ -53,9 +53,7 @@ public final class CrashChild {
     }
   }
 
-  /**
-   * Opens an engine by its name, with limits so small that its background writer is always busy.
-   */
+  /** Opens an engine by name, with limits so small that its background writer is always busy. */
   static MvccEngine open(String name, Path directory, EngineListener listener) {
     EngineConfig config =
         new EngineConfig(
@@ -87,12 +85,12 @@ public final class CrashChild {
     batch.commit(entry.index(), 1, entry.main(), entry.compactRevision());
   }
 
-  /** The key of a row in the only table that the model uses. */
+  /** Returns the key of a row in the only table that the model uses. */
   static byte[] tableKey(int row) {
     return new byte[] {(byte) row};
   }
 
-  /** The value of a table row: the entry that wrote it. */
+  /** Returns the value of a table row, which is the index of the entry that wrote it. */
   static byte[] tableValue(long index) {
     return ByteBuffer.allocate(8).putLong(index).array();
   }

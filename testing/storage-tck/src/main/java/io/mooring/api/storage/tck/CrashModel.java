@@ -8,10 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The expected content of a store after each entry, computed from a seed alone. The killed writer
- * and the test that checks its store both compute it for themselves.
+ * and the test that checks its store each compute it independently.
  *
- * <p>Entry i writes main revision i + 1. Payloads are not stored but computed again from their
- * revision. History below the compact revision is dropped, so the model stays small in long runs.
+ * <p>Entry i writes main revision i + 1. Payloads are recomputed from their revision instead of
+ * being stored. History below the compact revision is dropped, which keeps the model small in long
+ * runs.
  */
 final class CrashModel {
 
@@ -41,7 +42,7 @@ final class CrashModel {
     this.seed = seed;
   }
 
-  /** The last entry that was generated, 0 before the first. */
+  /** Returns the index of the last generated entry, or 0 if there is none yet. */
   long index() {
     return index;
   }
@@ -54,7 +55,10 @@ final class CrashModel {
     return compactRevision;
   }
 
-  /** Whether a batch ends after this entry. A crash must always leave the end of a batch. */
+  /**
+   * Whether a batch ends with this entry. After a crash, the store must always be at a batch
+   * boundary.
+   */
   boolean endsBatch(long entryIndex) {
     return mix(seed, entryIndex, 7) % 5 == 0;
   }
@@ -101,7 +105,7 @@ final class CrashModel {
     return change;
   }
 
-  /** Drops what no readable revision includes. */
+  /** Drops the versions that no readable revision includes. */
   private void prune() {
     log.headMap(compactRevision, false).clear();
     versions
@@ -121,8 +125,8 @@ final class CrashModel {
   }
 
   /**
-   * The version of a key at a revision, which must be at least the compact revision; null when the
-   * key did not exist then.
+   * Returns the version of a key at a revision, or null if the key did not exist then. The revision
+   * must not be below the compact revision.
    */
   @Nullable Change at(byte[] key, long atRevision) {
     List<Change> chain = versions.get(key);
@@ -156,12 +160,15 @@ final class CrashModel {
     return all;
   }
 
-  /** For each table row the entry that wrote it last; 0 for none. */
+  /** Returns, for each table row, the index of the entry that last wrote it, or 0 if none has. */
   long[] tableRows() {
     return tableRows.clone();
   }
 
-  /** Short and long keys. Some are prefixes of others, and some consist of 0x00 or 0xff. */
+  /**
+   * Returns one of a mix of short and long keys. Some are prefixes of others, and some are filled
+   * with 0x00 or 0xff.
+   */
   private byte[] key(int number) {
     byte[] key = new byte[number % 37 == 0 ? 700 + number : 2 + number % 9];
     Arrays.fill(key, (byte) (number % 3 == 0 ? 0x00 : number % 3 == 1 ? 0xff : 'k'));

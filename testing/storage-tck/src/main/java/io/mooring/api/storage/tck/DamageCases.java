@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Openings of a directory in which a file is missing or incomplete. */
+/** Tests opening a directory in which a file is missing or truncated. */
 abstract class DamageCases extends CrashCases {
 
   private enum Damage {
@@ -39,13 +39,14 @@ abstract class DamageCases extends CrashCases {
   }
 
   /**
-   * An engine may refuse such a directory, or open an older state, which the member refuses unless
-   * its log reaches back to it. Either way the other files must stay usable. A supervisor starts
-   * the member again, and a second opening meets what the first has left.
+   * An engine may reject such a directory, or open an older state, which the member accepts only if
+   * its Raft log reaches back that far. Either way, the other files must remain usable. The
+   * directory is opened twice because a supervisor restarts the member, and the second attempt sees
+   * whatever the first left behind.
    */
   @Test
   @Tag("gate")
-  @Tag("long") // the name by which builds of plug-ins exclude it
+  @Tag("long") // the tag by which plug-in builds exclude this test
   void theStoreIsWholeOnceADamagedFileIsPutBack() throws IOException {
     Path intact = newDirectory();
     ReferenceModel model = fill(intact);
@@ -67,7 +68,7 @@ abstract class DamageCases extends CrashCases {
     }
   }
 
-  /** Each sync may leave further files. */
+  /** Fills a store, syncing several times because each sync may create more files. */
   private ReferenceModel fill(Path directory) {
     Random random = new Random(47);
     try (MvccEngine engine = open(directory)) {

@@ -28,11 +28,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Repeatedly kills a process that writes to an engine and checks the remaining store. The store
- * must contain a prefix of the written entries that ends with a batch and includes everything that
- * was reported durable. Data, tables, history and applied index must belong to the same entry.
+ * Repeatedly kills a process that is writing to an engine, and checks the store that it leaves
+ * behind. The store must contain a prefix of the written entries that ends at a batch boundary and
+ * includes everything that was reported as durable. Its data, tables, history and applied index
+ * must all correspond to the same entry.
  *
- * <p>System properties: {@code mooring.crash.rounds}, {@code mooring.crash.seed}.
+ * <p>The system properties {@code mooring.crash.rounds} and {@code mooring.crash.seed} set the
+ * number of kills and the seed.
  */
 public abstract class EngineCrashTck {
 
@@ -42,7 +44,7 @@ public abstract class EngineCrashTck {
 
   @TempDir Path directory;
 
-  /** The name of the engine's provider. */
+  /** Returns the name of the engine under test, as given by its provider. */
   protected abstract String engineName();
 
   @Test
@@ -129,7 +131,7 @@ public abstract class EngineCrashTck {
           line.append((char) c);
         }
       }
-      // The kill may have cut the last line, so ignore it unless it is complete.
+      // The kill may have truncated the last line, so ignore it unless it is complete.
     } catch (IOException e) {
       lines.add("output ended: " + e);
     }
@@ -139,7 +141,10 @@ public abstract class EngineCrashTck {
     return Path.of(System.getProperty("java.home"), "bin", "java").toString();
   }
 
-  /** The options that native engines need, and fast start-up instead of peak speed. */
+  /**
+   * Returns the JVM options that native engines need, and options that favor fast startup over peak
+   * speed.
+   */
   private static List<String> jvmOptions() {
     return List.of(
         "-Xmx512m",

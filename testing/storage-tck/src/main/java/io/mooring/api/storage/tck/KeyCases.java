@@ -16,12 +16,12 @@ import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Keys that are likely to break a byte layout. */
+/** Tests keys that are likely to break an engine's key encoding. */
 abstract class KeyCases extends CompactionCases {
 
   private static final byte[] FIRST = {};
 
-  /** The highest value of the setting {@code max-request-bytes}. */
+  /** The highest allowed value of {@code max-request-bytes}. */
   private static final int LARGEST_REQUEST_BYTES = 64 << 20;
 
   @Test
@@ -100,7 +100,7 @@ abstract class KeyCases extends CompactionCases {
     exerciseKeys(keys);
   }
 
-  /** No stack is deep enough for an engine that recurses along a key. */
+  /** An engine that recurses over the bytes of a key overflows its stack here. */
   @Test
   @Covers({"S13", "S15"})
   void theLargestKeyAndTheLargestValueSurviveARestart() {
@@ -111,7 +111,7 @@ abstract class KeyCases extends CompactionCases {
     store.put("a", "before").put("z", "after");
     store.next().put(key, 0, bytes("of the key")).commit();
     store.next().put(bytes("v"), 0, value).commit();
-    // Only a compaction makes sure that the engine has put both in their final places.
+    // Only a compaction ensures that the engine has moved both to their final locations.
     store.commit(store.revision());
     reclaimTo(store.revision());
     engine().sync();
@@ -147,7 +147,7 @@ abstract class KeyCases extends CompactionCases {
     byte[] key = new byte[length];
     byte[] alphabet = {0, 1, (byte) 0xfe, (byte) 0xff};
     for (int i = 0; i < length; i++) {
-      // Long keys differ only at the end, so that the comparison has to go that far.
+      // Long keys differ only at the end, which forces comparisons to read that far.
       key[i] = length > 100 && i < length - 4 ? 0 : alphabet[random.nextInt(4)];
     }
     return key;

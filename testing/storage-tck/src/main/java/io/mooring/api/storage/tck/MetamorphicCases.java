@@ -23,7 +23,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Long random sequences of operations. Everything observable is compared with the model on the way.
+ * Tests long random sequences of operations, comparing everything observable with the model along
+ * the way.
  */
 abstract class MetamorphicCases extends DamageCases {
 
@@ -150,8 +151,8 @@ abstract class MetamorphicCases extends DamageCases {
     }
 
     /**
-     * Writes one change. A key changes at most once in a main revision; the server checks this for
-     * requests.
+     * Writes one change. A key changes at most once per main revision, which the server enforces
+     * for requests.
      */
     private void change() {
       byte[] key = key();
@@ -240,8 +241,8 @@ abstract class MetamorphicCases extends DamageCases {
     }
 
     /**
-     * One of a few keys, so that operations often meet. Some long keys differ only in the last
-     * bytes.
+     * Returns one of a small set of keys, so that operations often collide. Some long keys differ
+     * only in their last bytes.
      */
     private byte[] key() {
       int number = random.nextInt(40);

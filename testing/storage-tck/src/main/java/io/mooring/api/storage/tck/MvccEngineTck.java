@@ -1,11 +1,11 @@
 package io.mooring.api.storage.tck;
 
 /**
- * The conformance kit of the storage SPI. The test class of an engine extends this class and names
- * its provider. It overrides {@link #crash} if a copy of the engine's files is not what a crash
- * would leave.
+ * The conformance kit for the storage SPI. To test an engine, extend this class and implement
+ * {@link #provider}. Override {@link #crash} if copying the engine's files does not reproduce what
+ * a crash would leave.
  *
- * <p>The test cases are grouped in superclasses: contract, compaction, keys, crashes, damage,
- * random sequences, concurrency, transfer.
+ * <p>The test cases are grouped into superclasses by topic: contract, compaction, keys, crashes,
+ * corruption, random sequences, concurrency and transfer.
  */
 public abstract class MvccEngineTck extends TransferCases {}

@@ -12,14 +12,15 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The simplest possible multi-version store: a list of changes for each key, and a full copy of the
- * tables for each commit. It never forgets anything; compaction only raises the lowest revision
- * that may be read.
+ * The simplest possible multi-version store: a list of changes per key, and a full copy of the
+ * tables per commit. It never discards anything; compaction only raises the lowest readable
+ * revision.
  */
 public final class ReferenceModel {
 
-  /** One change; a version of 0 marks a tombstone. */
-  @SuppressWarnings("ArrayRecordComponent") // frozen, and changes are never compared
+  /** A change to one key. A {@code version} of 0 denotes a tombstone. */
+  @SuppressWarnings(
+      "ArrayRecordComponent") // the arrays are never modified, and changes are never compared
   public record Change(
       byte[] key,
       long main,
@@ -29,13 +30,13 @@ public final class ReferenceModel {
       long leaseId,
       byte[] payload) {
 
-    /** Whether the change deleted the key. */
+    /** Returns whether the change deleted the key. */
     public boolean tombstone() {
       return version == 0;
     }
   }
 
-  /** The state of a commit, together with the changes up to its revision. */
+  /** The state after a commit. The changes up to its revision complete that state. */
   public record Commit(
       long appliedIndex,
       long appliedTerm,
@@ -48,7 +49,7 @@ public final class ReferenceModel {
   private final Map<Table, NavigableMap<byte[], byte[]>> tables = new EnumMap<>(Table.class);
   private final List<Commit> commits = new ArrayList<>();
 
-  /** An empty store. */
+  /** Creates an empty model. */
   public ReferenceModel() {
     for (Table table : Table.values()) {
       tables.put(table, new TreeMap<>(Arrays::compareUnsigned));
@@ -56,7 +57,7 @@ public final class ReferenceModel {
     commits.add(new Commit(0, 0, 1, -1, copyOfTables()));
   }
 
-  /** Adds a put. Computes create revision and version like the state machine. */
+  /** Adds a put, computing its create revision and version as the state machine does. */
   public Change put(Revision at, byte[] key, long leaseId, byte[] payload) {
     Change old = aliveAt(key, Long.MAX_VALUE);
     long create = old == null ? at.main() : old.createRevision;
@@ -75,17 +76,17 @@ public final class ReferenceModel {
     return change;
   }
 
-  /** A small table; the caller may change it. */
+  /** Returns a small table, which the caller may modify. */
   public NavigableMap<byte[], byte[]> table(Table table) {
     return tables.get(table);
   }
 
-  /** Ends a batch. */
+  /** Records a commit, which ends the current batch. */
   public void commit(long appliedIndex, long appliedTerm, long revision, long compactRevision) {
     commits.add(new Commit(appliedIndex, appliedTerm, revision, compactRevision, copyOfTables()));
   }
 
-  /** Removes everything after the commit with this applied index, like a crash. */
+  /** Discards everything after the commit with this applied index, as a crash would. */
   public void truncateTo(long appliedIndex) {
     while (last().appliedIndex > appliedIndex) {
       commits.remove(commits.size() - 1);
@@ -104,22 +105,22 @@ public final class ReferenceModel {
     kept.forEach((table, rows) -> tables.get(table).putAll(rows));
   }
 
-  /** The newest commit. */
+  /** Returns the latest commit. */
   public Commit last() {
     return commits.get(commits.size() - 1);
   }
 
-  /** All commits, the empty store first. */
+  /** Returns all commits, starting with the empty store. */
   public List<Commit> commits() {
     return commits;
   }
 
-  /** Every key that was ever written. */
+  /** Returns every key that was ever written. */
   public List<byte[]> keys() {
     return new ArrayList<>(byKey.keySet());
   }
 
-  /** The version of a key at a revision, or null. */
+  /** Returns the version of a key at a revision, or null if the key did not exist then. */
   public Change aliveAt(byte[] key, long revision) {
     return aliveAt(byKey.getOrDefault(key, List.of()), revision);
   }
@@ -134,7 +135,7 @@ public final class ReferenceModel {
     return found == null || found.tombstone() ? null : found;
   }
 
-  /** The versions of a key range at a revision, in key order. */
+  /** Returns the versions in a key range at a revision, in key order. */
   public List<Change> range(byte[] from, byte[] to, long revision) {
     if (to != null && Arrays.compareUnsigned(from, to) >= 0) {
       return List.of();
@@ -151,7 +152,7 @@ public final class ReferenceModel {
     return found;
   }
 
-  /** Changes between two main revisions, inclusive, in order. */
+  /** Returns the changes between two main revisions, inclusive, in order. */
   public List<Change> changes(long fromMain, long toMain) {
     List<Change> found = new ArrayList<>();
     for (Change change : all) {
@@ -162,7 +163,7 @@ public final class ReferenceModel {
     return found;
   }
 
-  /** The expected engine state before anything was reclaimed. */
+  /** Returns the expected engine state if nothing has been reclaimed. */
   public EngineState state() {
     Commit last = last();
     long bytes = 0;
@@ -172,7 +173,10 @@ public final class ReferenceModel {
     return state(last, bytes);
   }
 
-  /** The expected engine state after everything below the compact revision was removed. */
+  /**
+   * Returns the expected engine state once everything below the compact revision has been
+   * reclaimed.
+   */
   public EngineState stateReclaimed() {
     Commit last = last();
     long bytes = 0;

@@ -5,8 +5,8 @@ import io.mooring.api.testing.Volume;
 import java.util.Random;
 
 /**
- * Runs a test with several seeds and names the seed if the test fails. Use {@code -Dmooring.seed}
- * to repeat a run.
+ * Runs a test with several seeds, and reports the seed if the test fails. Use {@code
+ * -Dmooring.seed} to reproduce a run.
  */
 public final class Seeds {
 
@@ -19,7 +19,10 @@ public final class Seeds {
     void run(Random random) throws Exception;
   }
 
-  /** Runs a test several times, each time with another seed; a tenth as often in short form. */
+  /**
+   * Runs a test {@code rounds} times, each time with a different seed. With {@code -Dvolume=short},
+   * it runs a tenth as many rounds.
+   */
   public static void run(int rounds, Body body) {
     Long fixed = Long.getLong("mooring.seed");
     long first = Seed.of("mooring.seed");

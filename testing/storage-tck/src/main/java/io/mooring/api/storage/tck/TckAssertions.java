@@ -22,14 +22,17 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** Compares the results of an engine with those of the model. */
+/** Assertions that compare an engine's results with those of the {@link ReferenceModel}. */
 public final class TckAssertions {
 
   private static final byte[] FIRST = {};
 
   private TckAssertions() {}
 
-  /** Compares everything that can be read at the newest commit. For small stores. */
+  /**
+   * Asserts that everything readable at the latest commit matches the model. Intended for small
+   * stores.
+   */
   public static void assertEqualsModel(MvccEngine engine, ReferenceModel model) {
     Commit last = model.last();
     try (Snapshot snapshot = engine.snapshot()) {
@@ -42,7 +45,10 @@ public final class TckAssertions {
     }
   }
 
-  /** Compares the state. The byte count must be between its values before and after reclaiming. */
+  /**
+   * Asserts that the engine's state matches the model. Its byte count must lie between the expected
+   * values before and after reclamation.
+   */
   public static void assertState(MvccEngine engine, ReferenceModel model) {
     var actual = engine.state();
     var most = model.state();
@@ -52,7 +58,10 @@ public final class TckAssertions {
         .isBetween(model.stateReclaimed().logicalBytes(), most.logicalBytes());
   }
 
-  /** Compares a reader with the model at every revision that was readable at a commit. */
+  /**
+   * Asserts that a reader matches the model at every revision that was readable at the given
+   * commit.
+   */
   public static void assertReader(VersionReader reader, ReferenceModel model, Commit as) {
     long lowest = Math.max(1, as.compactRevision());
     for (long revision = lowest; revision <= as.revision(); revision++) {
@@ -69,7 +78,7 @@ public final class TckAssertions {
     assertTables(reader, as.tables());
   }
 
-  /** Compares one read, with and without payload. */
+  /** Asserts that a get matches the model, both with and without the payload. */
   public static void assertGet(
       VersionReader reader, ReferenceModel model, byte[] key, long revision) {
     Change expected = model.aliveAt(key, revision);
@@ -86,7 +95,10 @@ public final class TckAssertions {
     assertThat(bare.version()).isEqualTo(expected.version());
   }
 
-  /** Compares a read from the heap, which may also have no answer. */
+  /**
+   * Asserts that a heap-only lookup matches the model. Its result may also be unknown, unless the
+   * engine is heap-resident.
+   */
   public static void assertPeek(
       MvccEngine engine, ReferenceModel model, byte[] key, long revision) {
     Peek peek = engine.peek(key, revision);
@@ -112,7 +124,7 @@ public final class TckAssertions {
     assertBytes(actual.payload(), expected.payload());
   }
 
-  /** Compares a walk over a range and its count. */
+  /** Asserts that a range scan and the range's count match the model. */
   public static void assertRange(
       VersionReader reader, ReferenceModel model, byte[] from, byte[] to, long revision) {
     List<Change> expected = model.range(from, to, revision);
@@ -135,7 +147,7 @@ public final class TckAssertions {
         .isEqualTo(expected.size());
   }
 
-  /** Compares the changes of a revision range. */
+  /** Asserts that the changes in a revision range match the model. */
   public static void assertChanges(
       VersionReader reader, ReferenceModel model, long fromMain, long toMain) {
     try (ChangeCursor cursor = reader.changes(fromMain, toMain)) {
@@ -164,7 +176,7 @@ public final class TckAssertions {
     }
   }
 
-  /** Continues behind a change, which may be in the midst of a request. */
+  /** Checks resuming after a change, which may be in the middle of a request. */
   private static void assertChangesAfter(
       VersionReader reader, List<Change> all, int position, long toMain) {
     Change last = all.get(position);
@@ -183,7 +195,7 @@ public final class TckAssertions {
     assertThat(cursor.modSub()).isEqualTo(change.sub());
   }
 
-  /** Compares all small tables, by scans and by single reads. */
+  /** Asserts that all small tables have the expected rows, using both scans and gets. */
   public static void assertTables(
       VersionReader reader, Map<Table, NavigableMap<byte[], byte[]>> expected) {
     for (Table table : Table.values()) {
@@ -194,7 +206,7 @@ public final class TckAssertions {
     }
   }
 
-  /** Compares one scan of a small table. */
+  /** Asserts that a scan of a small table returns the expected rows. */
   public static void assertScan(
       VersionReader reader,
       Table table,
@@ -213,14 +225,14 @@ public final class TckAssertions {
     }
   }
 
-  /** The bytes between position and limit of a borrowed buffer. */
+  /** Copies the bytes between the position and limit of a borrowed buffer. */
   public static byte[] copy(ByteBuffer borrowed) {
     byte[] bytes = new byte[borrowed.remaining()];
     borrowed.get(bytes);
     return bytes;
   }
 
-  /** Faster than an array assertion, which matters for keys of a megabyte. */
+  /** Faster than an array assertion, which matters for megabyte-sized keys. */
   private static void assertBytes(byte[] actual, byte[] expected) {
     if (!Arrays.equals(actual, expected)) {
       assertThat(actual == null ? "null" : hex(actual))

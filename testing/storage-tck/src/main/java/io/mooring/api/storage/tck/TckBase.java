@@ -23,12 +23,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The fixture of the conformance kit: opens and restarts the engine under test. */
+/** The conformance kit's test fixture, which opens and restarts the engine under test. */
 public abstract class TckBase {
 
   @TempDir Path scratch;
 
-  /** Pins of the engine under test. */
+  /** The pin registry of the engine under test. */
   protected final PinRegistry pins = new PinRegistry();
 
   /** Highest durable index that the listener has received. */
@@ -42,12 +42,12 @@ public abstract class TckBase {
   /** The store under test. */
   protected TckStore store;
 
-  /** The engine's provider. */
+  /** Returns the provider of the engine under test. */
   protected abstract EngineProvider provider();
 
   /**
-   * Stops an engine like a crash. By default this copies the files of the engine and then closes
-   * it. Override it for an engine whose background thread may be writing during the copy.
+   * Stops an engine as a crash would. By default, this copies the engine's files and then closes
+   * it. Override it if the engine has a background thread that may write during the copy.
    *
    * @return a directory that contains only what was on disk
    */
@@ -78,7 +78,7 @@ public abstract class TckBase {
     assertThat(reportedFailure.get()).as("fault reported to the listener").isNull();
   }
 
-  /** The engine of {@link #store}. */
+  /** Returns the engine of {@link #store}. */
   protected final MvccEngine engine() {
     return store.engine();
   }
@@ -95,14 +95,14 @@ public abstract class TckBase {
     return engine;
   }
 
-  /** Closes the engine in an orderly way and opens it again. */
+  /** Closes the engine cleanly and reopens it. */
   protected final void reopen() {
     engine().close();
     reportedDurable.set(0);
     store.reopened(open(directory));
   }
 
-  /** Crashes the engine and opens what remains. The model is truncated to the same commit. */
+  /** Crashes the engine, reopens what remains, and truncates the model to the same commit. */
   protected final void crashAndReopen() {
     try {
       directory = crash(engine(), directory, newDirectory());
@@ -113,7 +113,7 @@ public abstract class TckBase {
     store.reopened(open(directory));
   }
 
-  /** Starts again with an empty store. */
+  /** Starts over with an empty store. */
   protected final void reopenEmpty() throws IOException {
     engine().close();
     openEmptyStore();
@@ -132,7 +132,7 @@ public abstract class TckBase {
     }
   }
 
-  /** Runs all maintenance that is possible now. */
+  /** Runs all maintenance that is currently possible. */
   protected final void maintainAll() {
     for (int i = 0; i < 1_000 && engine().maintain(); i++) {}
   }

@@ -8,7 +8,7 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.WriteBatch;
 
-/** An engine and the model; every change goes to both. */
+/** Pairs an engine with a {@link ReferenceModel}, and applies every change to both. */
 public final class TckStore {
 
   private MvccEngine engine;
@@ -17,7 +17,7 @@ public final class TckStore {
   private long main;
   private int sub;
 
-  /** A store whose engine has the same content as the model. */
+  /** Creates a store from an engine and a model that have the same content. */
   public TckStore(MvccEngine engine, ReferenceModel model) {
     this.engine = engine;
     this.model = model;
@@ -25,17 +25,17 @@ public final class TckStore {
     this.sub = 0;
   }
 
-  /** The engine. */
+  /** Returns the engine under test. */
   public MvccEngine engine() {
     return engine;
   }
 
-  /** The model. */
+  /** Returns the reference model. */
   public ReferenceModel model() {
     return model;
   }
 
-  /** Continues with a reopened engine and truncates the model to what survived. */
+  /** Switches to a reopened engine, and truncates the model to the commits that survived. */
   public void reopened(MvccEngine reopened) {
     engine = reopened;
     model.truncateTo(reopened.state().appliedIndex());
@@ -43,7 +43,7 @@ public final class TckStore {
     main = model.last().revision();
   }
 
-  /** The open batch; begins one if there is none. */
+  /** Returns the open batch, beginning one if necessary. */
   public WriteBatch batch() {
     if (batch == null) {
       batch = engine.begin();
@@ -51,7 +51,7 @@ public final class TckStore {
     return batch;
   }
 
-  /** The current main revision, including changes that are not committed. */
+  /** Returns the current main revision, including uncommitted changes. */
   public long revision() {
     return main;
   }
@@ -118,7 +118,7 @@ public final class TckStore {
     return state;
   }
 
-  /** Text as a key or payload. */
+  /** Encodes text as UTF-8, for use as a key or payload. */
   public static byte[] bytes(String text) {
     return text.getBytes(UTF_8);
   }

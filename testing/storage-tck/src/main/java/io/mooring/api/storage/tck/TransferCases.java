@@ -25,7 +25,7 @@ import java.util.Random;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
-/** Transfers the content of the engine under test into another engine of the same kind. */
+/** Tests transferring the content of the engine under test into another engine of the same kind. */
 abstract class TransferCases extends ConcurrencyCases {
 
   private static final List<Table> TABLES = List.of(Table.values());
@@ -102,13 +102,16 @@ abstract class TransferCases extends ConcurrencyCases {
     store.commit(compactRevision);
     engine().sync();
     List<byte[]> stream = write(Integer.MAX_VALUE);
-    assertThat(stream).hasSize(engine().heapResident() ? 3 : 5); // with the header and the end
+    assertThat(stream)
+        .hasSize(engine().heapResident() ? 3 : 5); // including the header and the end marker
     MvccEngine loaded = open(newDirectory());
     read(stream, loaded);
     assertThat(contentDigest(loaded)).isEqualTo(contentDigest(engine()));
   }
 
-  /** The store changes and is compacted while the ranges are read, in any order. */
+  /**
+   * The store is modified and compacted while the ranges are read, which may happen in any order.
+   */
   @Test
   void rangesAreReadFromLaterSnapshotsUnderAPin() throws IOException {
     writeRandomly(new Random(59), 300);
@@ -275,7 +278,10 @@ abstract class TransferCases extends ConcurrencyCases {
     }
   }
 
-  /** SHA-256 of the whole readable content. Equal content has the same digest on every engine. */
+  /**
+   * Returns the SHA-256 digest of all readable content. Equal content has the same digest on every
+   * engine.
+   */
   public static byte[] contentDigest(MvccEngine engine) {
     try (Snapshot snapshot = engine.snapshot()) {
       TransferWriter writer = new TransferWriter(snapshot, 1 << 20);
