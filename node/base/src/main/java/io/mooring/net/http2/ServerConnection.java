@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  *   OPEN        until shutDown is called
  *   ANNOUNCED   the first GOAWAY is sent; streams already in flight are still accepted
  *   DRAINING    the client has seen it; a second GOAWAY identifies the last stream
- *   LINGERING   all streams have closed; the server keeps reading until the client has read everything
+ *   LINGERING   all streams have closed; reading continues until the client has read everything
  *   CLOSED      also after an error, when the client disconnects, or 7 s after shutDown
  * </pre>
  */
