@@ -13,32 +13,32 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All settings of one member, checked and with units. Each group has its own record, and beside it
- * the code that reads the group from the flags; longer ones have a class, such as {@link
- * UrlSettings}. A new setting needs a line in {@link FlagCatalogue}, a component here, and the
- * class that uses it. Collections are immutable.
+ * The validated settings of one member, with explicit units. Each group of settings is a record
+ * that also reads itself from the flags; longer readers are separate classes, such as {@link
+ * UrlSettings}. To add a setting, add an entry to {@link FlagCatalogue} and a component here, then
+ * use it. All collections are immutable.
  *
- * @param name name of the member
- * @param dataDir data directory
- * @param engine name of the storage engine
- * @param urls addresses
- * @param cluster the cluster that a first start creates or joins
- * @param rules rules for elections and for changes of members
- * @param limits limits for clients
- * @param keepalive pings between clients and the server
- * @param timing intervals of Raft and of watches
+ * @param name the member name
+ * @param dataDir the data directory
+ * @param engine the storage engine name
+ * @param urls listen and advertise URLs
+ * @param cluster the cluster to bootstrap or join at first startup
+ * @param rules rules for elections and membership changes
+ * @param limits client limits
+ * @param keepalive keepalive pings between clients and the server
+ * @param timing Raft and watch intervals
  * @param compaction automatic compaction
- * @param catalogue the catalogue of services
- * @param http the JSON gateway, the console, and what browsers may do
- * @param auth passwords and tokens of users
- * @param logs log output and metrics
+ * @param catalogue the service catalog
+ * @param http the JSON gateway, the console and browser access
+ * @param auth user passwords and tokens
+ * @param logs logging and metrics
  * @param audit the audit log
- * @param tls certificates, and which ones of others are accepted
- * @param disk where the log is, and whether it is synced
+ * @param tls this member's certificates, and which certificates it accepts
+ * @param disk the Raft log's location, and whether it is synced
  * @param dns the DNS server
- * @param dialects the protocols of other registries that are turned on
- * @param warnings for the log: settings that are ignored, or used otherwise than they are written
- * @param unknownSettings those of the warnings that are about an unknown name
+ * @param dialects the enabled compatibility APIs
+ * @param warnings server log messages about settings that are ignored or not applied as written
+ * @param unknownSettings the subset of warnings that concern unknown names
  */
 public record NodeConfig(
     String name,
@@ -64,10 +64,11 @@ public record NodeConfig(
     List<UnknownSetting> unknownSettings) {
 
   /**
-   * Reads and checks all settings. Changes no file and opens no socket.
+   * Reads and validates all settings without modifying any file or opening any socket.
    *
-   * @param engines names of the available storage engines
-   * @throws ConfigException names the first setting with an invalid value, and the rule
+   * @param engines the names of the available storage engines
+   * @throws ConfigException if a value is invalid; the message names the first such setting and the
+   *     problem
    */
   public static NodeConfig read(Settings settings, Set<String> engines) {
     String name = readName(settings.get("name"));
@@ -96,7 +97,7 @@ public record NodeConfig(
         Disk.read(settings, engines),
         DnsSettings.read(settings),
         dialects,
-        // These come last, since reading the others adds to them.
+        // These must come last, because reading the other settings adds to them.
         settings.warnings(),
         settings.unknown());
   }
@@ -105,7 +106,7 @@ public record NodeConfig(
     if (setting.value().isBlank()) {
       setting.warn("is empty; using " + setting.text());
     }
-    // Clients print the name, and it is a part of the default path of the data directory.
+    // Clients print the name, and it is part of the default data directory path.
     if (setting.text().chars().anyMatch(Character::isISOControl)) {
       throw setting.refuse("must not contain control characters");
     }
@@ -131,7 +132,7 @@ public record NodeConfig(
           "StopGRPCServiceOnDefrag",
           "TxnModeWriteWithSharedBuffer");
 
-  /** Feature gates have no effect; they are checked so that a typing error is found. */
+  /** Feature gates have no effect, and are validated only to catch typos. */
   private static void checkFeatureGates(Setting setting) {
     for (String part : setting.list()) {
       String[] pair = part.split("=", -1);
@@ -145,14 +146,16 @@ public record NodeConfig(
   }
 
   /**
-   * Addresses. Listen URLs have an IP address or {@code localhost} and a port, which may be 0.
+   * Listen and advertise URLs. A listen URL has an IP address or {@code localhost}, and a port,
+   * which may be 0.
    *
-   * @param listenClient gRPC for clients, one or more; also HTTP when {@code listenHttp} is empty
-   * @param listenHttp HTTP for clients, may be empty
-   * @param advertiseClient the client URLs that the cluster publishes, one or more
-   * @param listenPeer for other members, one or more
-   * @param advertisePeer the URLs at which other members connect, one or more
-   * @param listenMetrics metrics and health alone, may be empty
+   * @param listenClient one or more URLs for gRPC clients, which also serve HTTP if {@code
+   *     listenHttp} is empty
+   * @param listenHttp URLs for HTTP clients; may be empty
+   * @param advertiseClient one or more client URLs that the cluster publishes
+   * @param listenPeer one or more URLs for traffic from other members
+   * @param advertisePeer one or more URLs that other members connect to
+   * @param listenMetrics URLs that serve only metrics and health endpoints; may be empty
    */
   public record Urls(
       List<URI> listenClient,
@@ -163,11 +166,12 @@ public record NodeConfig(
       List<URI> listenMetrics) {}
 
   /**
-   * The cluster at the first start of this member. Later starts need it only to let newcomers in.
+   * The initial cluster, used at this member's first startup. After a restart it is needed only to
+   * admit joining members.
    *
    * @param members peer URLs by member name
-   * @param token distinguishes clusters with the same URLs: the ids are hashes of both
-   * @param srv where DNS names the members, which then replace {@code members}; null for nowhere
+   * @param token distinguishes clusters that have the same URLs, because IDs are hashes of both
+   * @param srv the DNS records that list the members, replacing {@code members}; null if unused
    */
   public record Cluster(
       Map<String, List<URI>> members,
@@ -176,7 +180,7 @@ public record NodeConfig(
       @Nullable Srv srv,
       @Nullable Discovery discovery) {
 
-    /** What a member without data does: initial-cluster-state. */
+    /** The value of {@code initial-cluster-state}: what a member without data does. */
     public enum State {
       NEW,
       EXISTING,
@@ -184,40 +188,46 @@ public record NodeConfig(
       JOIN
     }
 
-    /** Whether this member takes the place that "member add" has made for it. */
+    /** Returns whether this member joins after being added with {@code member add}. */
     public boolean existing() {
       return state == State.EXISTING;
     }
 
-    /** Whether this member finds its place by itself, and lets others in while it leads. */
+    /**
+     * Returns whether this member joins automatically, and admits other members while it is the
+     * leader.
+     */
     public boolean auto() {
       return state == State.AUTO || state == State.JOIN;
     }
 
-    /** Whether it finds its place by itself, but only {@code mooring init} founds its cluster. */
+    /**
+     * Returns whether this member joins automatically, but only {@code mooring init} can bootstrap
+     * the cluster.
+     */
     public boolean needsInit() {
       return state == State.JOIN;
     }
   }
 
   /**
-   * Service records of DNS.
+   * DNS SRV discovery.
    *
-   * @param domain such as {@code example.com}
-   * @param name distinguishes several clusters in one domain; may be empty
+   * @param domain a domain such as {@code example.com}
+   * @param name distinguishes multiple clusters in one domain; may be empty
    */
   public record Srv(String domain, String name) {}
 
   /**
-   * A running cluster in which the members of a new one register.
+   * The discovery service: a running cluster in which the members of a new cluster register.
    *
-   * @param token name of the new cluster there
-   * @param options of the connection, by the names that etcdctl has for them
-   * @param timeoutNs time for a request
+   * @param token identifies the new cluster in the discovery service
+   * @param options connection options, keyed by their etcdctl flag names
+   * @param timeoutNs the request timeout
    */
   public record Discovery(String token, Map<String, String> options, long timeoutNs) {}
 
-  /** Returns these settings with other members at the first start. */
+  /** Returns a copy of these settings with different initial members. */
   public NodeConfig withMembers(Map<String, List<URI>> members) {
     return new NodeConfig(
         name,
@@ -244,13 +254,13 @@ public record NodeConfig(
   }
 
   /**
-   * How the member uses the disk.
+   * Disk settings.
    *
-   * @param walDir directory of the log; null for one inside the data directory
-   * @param syncs whether a write waits until the disk has it; without this, a power failure loses
-   *     writes that were answered
-   * @param engineGiven whether a setting names the engine; otherwise a data directory keeps its own
-   * @param engineOptions the engine's own settings
+   * @param walDir the Raft log directory; null to keep the log in the data directory
+   * @param syncs whether writes wait for fsync; if not, a power failure loses acknowledged writes
+   * @param engineGiven whether the engine is set explicitly; if not, an existing data directory
+   *     keeps its engine
+   * @param engineOptions engine-specific settings
    */
   public record Disk(
       @Nullable Path walDir, boolean syncs, boolean engineGiven, EngineOptions engineOptions) {
@@ -266,13 +276,15 @@ public record NodeConfig(
   }
 
   /**
-   * Rules for elections and for changes of members.
+   * Rules for elections and membership changes.
    *
-   * @param forceNewCluster make this member the only one of its cluster, keeping its data
-   * @param movedFrom name of the member whose data directory has moved here; empty for none
-   * @param strictReconfigCheck refuse changes of members that may cost the quorum
-   * @param preVote let a member ask whether it can win before it starts an election
-   * @param maxLearners learners that the cluster may have at once
+   * @param forceNewCluster whether to turn this member into a single-member cluster, keeping its
+   *     data
+   * @param movedFrom the name of the member whose data directory was moved here; empty if none
+   * @param strictReconfigCheck whether to reject membership changes that could cause a loss of
+   *     quorum
+   * @param preVote whether a member checks that it can win before it starts an election
+   * @param maxLearners the maximum number of learners in the cluster
    */
   public record Rules(
       boolean forceNewCluster,
@@ -292,19 +304,21 @@ public record NodeConfig(
   }
 
   /**
-   * Limits for clients.
+   * Client limits.
    *
-   * @param quotaBytes live bytes of the store at which writes are refused; 0 for the engine's
+   * @param quotaBytes the store's live size at which writes are rejected; 0 for the engine's
    *     default, negative for no quota
-   * @param maxRequestBytes size of a request
-   * @param maxTxnOps operations in a transaction
-   * @param maxConcurrentStreams streams of one connection
-   * @param maxConnections connections of all clients
-   * @param maxHeldLogBytes log that a leader keeps for members that are behind
-   * @param snapshotSendRateBytes bytes of snapshots that a leader sends to members in a second
-   * @param leaseExpiryGuard share of the leases, in per cent, that may run out together before
-   *     their expiry is held; 0 to never hold it
-   * @param guardedPrefixes prefixes that have such a share of their own
+   * @param maxRequestBytes the maximum request size
+   * @param maxTxnOps the maximum number of operations in a transaction
+   * @param maxConcurrentStreams the maximum number of streams per connection
+   * @param maxConnections the maximum total number of client connections
+   * @param maxHeldLogBytes the maximum size of the Raft log that a leader retains for lagging
+   *     members
+   * @param snapshotSendRateBytes the maximum rate at which a leader sends Raft snapshots, in bytes
+   *     per second
+   * @param leaseExpiryGuard the percentage of leases that may stop being renewed together before
+   *     their expiry is deferred; 0 to never defer it
+   * @param guardedPrefixes key prefixes that have their own percentage
    */
   public record Limits(
       long quotaBytes,
@@ -317,14 +331,14 @@ public record NodeConfig(
       int leaseExpiryGuard,
       List<GuardedPrefix> guardedPrefixes) {
 
-    /** The largest {@link #maxRequestBytes} of any member, and so the largest log entry. */
+    /** The upper bound of {@link #maxRequestBytes} on any member, and therefore of a log entry. */
     public static final int MAX_REQUEST_BYTES = 64 << 20;
 
     private static final long MAX_QUOTA_BYTES = 1L << 50;
     private static final long MAX_STREAMS = 4_294_967_295L;
 
     private static Limits read(Settings settings) {
-      settings.get("snapshot-count").number(0, Long.MAX_VALUE); // checked, but without effect
+      settings.get("snapshot-count").number(0, Long.MAX_VALUE); // Validated, but has no effect.
       long streams = settings.get("max-concurrent-streams").number(0, Long.MAX_VALUE);
       return new Limits(
           settings.get("quota-backend-bytes").capped(Long.MIN_VALUE, MAX_QUOTA_BYTES),
@@ -354,11 +368,11 @@ public record NodeConfig(
   }
 
   /**
-   * Pings on client connections.
+   * Keepalive pings on client connections.
    *
-   * @param minTimeNs clients may not ping more often; 0 for gRPC's default of 5 minutes
-   * @param intervalNs time without data after which the server pings a client; 0 for never
-   * @param timeoutNs time in which the client must answer; 0 for no pings
+   * @param minTimeNs the minimum time between a client's pings; 0 for gRPC's default of 5 minutes
+   * @param intervalNs the idle time after which the server pings a client; 0 disables pings
+   * @param timeoutNs the time within which the client must respond; 0 disables pings
    */
   public record Keepalive(long minTimeNs, long intervalNs, long timeoutNs) {
 
@@ -371,15 +385,15 @@ public record NodeConfig(
   }
 
   /**
-   * Intervals of Raft and of watches.
+   * Raft and watch intervals.
    *
-   * @param heartbeatMs time between heartbeats of the leader
-   * @param electionTimeoutMs time without a leader after which a member starts an election
-   * @param progressNotifyNs time between progress notifications on idle watches
+   * @param heartbeatMs the time between the leader's heartbeats
+   * @param electionTimeoutMs the time without a leader after which a member starts an election
+   * @param progressNotifyNs the time between progress notifications on idle watches
    */
   public record Timing(long heartbeatMs, long electionTimeoutMs, long progressNotifyNs) {
 
-    /** Etcd raises shorter intervals to this one. */
+    /** As in etcd, shorter intervals are raised to this minimum. */
     private static final long MIN_PROGRESS_NOTIFY_NS = 100_000_000;
 
     private static Timing read(Settings settings) {
@@ -394,7 +408,6 @@ public record NodeConfig(
           heartbeatMs, electionTimeoutMs, Math.max(MIN_PROGRESS_NOTIFY_NS, progressNs));
     }
 
-    /** The election timeout in nanoseconds. */
     public long electionTimeoutNs() {
       return TimeUnit.MILLISECONDS.toNanos(electionTimeoutMs);
     }
@@ -403,12 +416,15 @@ public record NodeConfig(
   /**
    * Automatic compaction.
    *
-   * @param retention how much history is kept, in the unit of the mode
-   * @param bySpace whether the oldest history is dropped when it does not fit, in any mode
+   * @param retention how much history to keep, in the unit that the mode defines
+   * @param bySpace whether to compact the oldest history when space runs low, in any mode
    */
   public record Compaction(CompactionMode mode, long retention, boolean bySpace) {
 
-    /** The revision is sampled ten times in a period, which must leave the loop some rest. */
+    /**
+     * The revision is sampled ten times per period, so a shorter period would keep the event loop
+     * busy.
+     */
     private static final long MIN_PERIOD_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private static Compaction read(Settings settings) {
@@ -445,7 +461,7 @@ public record NodeConfig(
       if (revisions != null) {
         return revisions;
       }
-      // etcd keeps as many revisions as the duration has nanoseconds: all of them.
+      // For a duration, etcd keeps one revision per nanosecond, which in effect is all of them.
       if (GoDuration.parse(setting.text()) == null) {
         throw setting.refuse("must be a non-negative number of revisions");
       }
@@ -455,14 +471,16 @@ public record NodeConfig(
       return 0;
     }
 
-    /** Returns a number of 0 or more, or null. In this setting etcd reads 010 as ten. */
+    /**
+     * Parses a non-negative number, or returns null. For this setting, etcd reads 010 as decimal.
+     */
     private static @Nullable Long count(Setting setting) {
       Long number = Spellings.wholeNumber(setting.text().replaceFirst("^\\+?0+(?=[0-9])", ""));
       return number == null || number < 0 ? null : number;
     }
   }
 
-  /** Unit of {@link Compaction#retention}. */
+  /** The unit of {@link Compaction#retention}. */
   public enum CompactionMode {
     /** Nothing is compacted automatically. */
     OFF,
@@ -473,13 +491,13 @@ public record NodeConfig(
   }
 
   /**
-   * What is served over HTTP, and to which web pages.
+   * What is served over HTTP, and which web pages may access it.
    *
-   * @param gateway whether the API is served as JSON
+   * @param gateway whether the JSON gateway is enabled
    * @param console whether the console is served; its pages call the gateway
-   * @param origins web sites whose pages may call this server, such as {@code
+   * @param origins the origins whose pages may call this server, such as {@code
    *     https://console.example}; {@code *} for all
-   * @param hosts host names that requests without TLS may have; {@code *} for all
+   * @param hosts the host names accepted in requests without TLS; {@code *} for all
    */
   public record Http(boolean gateway, boolean console, Set<String> origins, Set<String> hosts) {
 
@@ -511,30 +529,30 @@ public record NodeConfig(
   }
 
   /**
-   * Passwords and tokens of users.
+   * Password and token settings.
    *
-   * @param bcryptCost work to hash a password, as a power of two; any value
-   * @param tokenTtlNs how long a simple token lives without being used
-   * @param jwt settings of signed tokens; null for simple ones
+   * @param bcryptCost the base-2 logarithm of the work to hash a password; not range-checked here
+   * @param tokenTtlNs the idle time after which a simple token expires
+   * @param jwt the settings for signed tokens; null for simple tokens
    */
   public record Auth(int bcryptCost, long tokenTtlNs, @Nullable Jwt jwt) {}
 
   /**
-   * Signed tokens.
+   * Settings for signed tokens.
    *
-   * @param algorithm such as RS256
-   * @param publicKey file of the key that checks tokens
-   * @param privateKey file of the key that signs tokens; null if this member only checks them
+   * @param algorithm a name such as RS256
+   * @param publicKey the key file for verifying tokens
+   * @param privateKey the key file for signing tokens; null if this member only verifies them
    * @param ttlNs how long a token is valid
    */
   public record Jwt(
       String algorithm, @Nullable Path publicKey, @Nullable Path privateKey, long ttlNs) {}
 
   /**
-   * The audit log.
+   * Audit log settings.
    *
-   * @param file null for none
-   * @param leasedKeys whether leases, and puts with a lease, are recorded
+   * @param file null if auditing is disabled
+   * @param leasedKeys whether to record leases, and puts with a lease
    */
   public record Audit(@Nullable Path file, boolean leasedKeys) {
 
@@ -550,14 +568,14 @@ public record NodeConfig(
   }
 
   /**
-   * Log output and metrics.
+   * Logging and metrics settings.
    *
-   * @param level lowest level that is written, as Log4j names it
-   * @param format of each line
+   * @param level the minimum level to log, by its Log4j name
+   * @param format the line format
    * @param outputs {@code stderr}, {@code stdout} or file paths
-   * @param extensiveMetrics whether the durations of calls are measured
-   * @param slow which requests are logged as slow
-   * @param rotation when a log file is replaced by a new one; null for never
+   * @param extensiveMetrics whether call durations are measured
+   * @param slow the thresholds for logging slow requests
+   * @param rotation when log files are rotated; null if rotation is disabled
    */
   public record Logs(
       String level,
@@ -567,26 +585,26 @@ public record NodeConfig(
       Slow slow,
       @Nullable LogRotation rotation) {
 
-    /** The forms of a line. */
+    /** Line formats. */
     public enum Format {
-      /** {@link #CONSOLE} for an output that is a terminal, and {@link #JSON} for any other. */
+      /** {@link #CONSOLE} if the output is a terminal, and {@link #JSON} otherwise. */
       AUTO,
-      /** An object like those of zap. */
+      /** One JSON object per line, in zap's format. */
       JSON,
-      /** Text for people. */
+      /** Human-readable text. */
       CONSOLE
     }
 
-    /** Returns these settings with another lowest level. */
+    /** Returns a copy of these settings with a different minimum level. */
     public Logs withLevel(String other) {
       return new Logs(other, format, outputs, extensiveMetrics, slow, rotation);
     }
 
     /**
-     * Durations above which something is logged, in nanoseconds.
+     * Thresholds above which an operation is logged as slow, in nanoseconds.
      *
-     * @param requestNs of a request, from arrival to answer
-     * @param applyNs of applying one command, or of reading for one request
+     * @param requestNs for a whole request, from arrival to response
+     * @param applyNs for applying one command, or executing one read
      */
     public record Slow(long requestNs, long applyNs) {}
   }

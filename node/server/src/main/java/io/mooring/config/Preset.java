@@ -4,12 +4,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Settings that suit one use, under one name. Each holds only where the user sets no other. */
+/**
+ * A named set of defaults for one use case. Each value applies only if the user does not set that
+ * flag.
+ */
 final class Preset {
 
   private static final String REGISTRY = "registry";
 
-  /** The instances and the TTL checks of each service, in every namespace. */
+  /** Guards the instances and the TTL checks of each service, in every namespace. */
   private static final List<String> GUARDED_PREFIXES =
       List.of(
           "/services/*=50",
@@ -20,7 +23,7 @@ final class Preset {
   private Preset() {}
 
   /**
-   * Returns the values that the setting {@code preset} implies, by the names of their flags.
+   * Returns the values that the {@code preset} setting implies, by flag name.
    *
    * @throws ConfigException if there is no such preset
    */
@@ -35,7 +38,7 @@ final class Preset {
 
   private static Map<String, String> registry(Settings settings) {
     Map<String, String> values = new LinkedHashMap<>();
-    // Hours would be no number of revisions.
+    // A duration is not a valid retention in revision mode.
     if (settings.get("auto-compaction-mode").text().equalsIgnoreCase("periodic")) {
       values.put("auto-compaction-retention", "72h");
     }

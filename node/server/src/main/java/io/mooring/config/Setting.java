@@ -11,22 +11,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The value of a flag, with its source. Methods that read the value as a number, a duration or a
- * word throw a {@link ConfigException} with the flag, the value and the rule when it does not fit.
+ * A flag's value and its source. The methods that parse the value as a number, duration or keyword
+ * throw a {@link ConfigException} with the flag, the value and the violated rule if it is invalid.
  *
- * @param flag the flag that is set
- * @param value the text as the user has written it
- * @param source the layer that sets it
- * @param origin the place for error messages, such as {@code flag --name}
- * @param warnings receives what {@link #warn} says
+ * @param flag the flag being set
+ * @param value the text as the user wrote it
+ * @param source the layer that set it
+ * @param origin where it was set, for error messages, such as {@code flag --name}
+ * @param warnings receives the messages from {@link #warn}
  */
 public record Setting(
     Flag flag, String value, Source source, String origin, Consumer<String> warnings) {
 
-  /** Stands for "never" in longer durations, which would overflow when added to a clock. */
+  /**
+   * Longer durations are capped to this value, which means "never", so that adding them to a clock
+   * cannot overflow.
+   */
   static final long MAX_DURATION_NS = TimeUnit.DAYS.toNanos(30 * 365);
 
-  /** Layers of settings; the first one that sets a flag wins. */
+  /** Configuration layers in order of precedence. The first one that sets a flag wins. */
   public enum Source {
     FLAG,
     ENVIRONMENT,
@@ -35,13 +38,15 @@ public record Setting(
     DEFAULT
   }
 
-  /** Returns an exception with the flag, its value, the rule, and the place of the setting. */
+  /**
+   * Returns an exception that names the flag, its value, the violated rule and where it was set.
+   */
   ConfigException refuse(String rule) {
     String mistake = PastedText.inValue(flag, value);
     return describe(mistake == null ? rule : rule + "; " + mistake);
   }
 
-  /** Reports that the member starts, but not quite as this value says. */
+  /** Warns that the member will start, but will not apply this value as written. */
   void warn(String consequence) {
     warnings.accept(String.valueOf(describe(consequence).getMessage()));
   }
@@ -52,13 +57,13 @@ public record Setting(
   }
 
   /**
-   * Describes a name within this value that is none of the known ones.
+   * Describes an unknown name within this value.
    *
-   * @param noun such as {@code option}
+   * @param noun what the name denotes, such as {@code option}
    */
   UnknownSetting unknown(String noun, String name, Collection<String> known) {
     String meant = Nearest.of(name, known);
-    // A name that resembles none may be the part of a secret after a comma.
+    // Omit a name that resembles no known one: it may be the part of a secret that follows a comma.
     String consequence =
         meant == null
             ? "an unknown " + noun + " is ignored"
@@ -68,17 +73,17 @@ public record Setting(
         meant == null ? null : meant + " in " + flag.name());
   }
 
-  /** The value without anything that may be a secret. */
+  /** Returns the value with anything that may be a secret redacted. */
   public String printable() {
     return DisplayedValue.of(flag, value);
   }
 
-  /** The value without the white space around it; the default if nothing else is left. */
+  /** Returns the value without surrounding whitespace, or the default if the value is blank. */
   String text() {
     return value.isBlank() ? flag.defaultValue() : value.strip();
   }
 
-  /** Reads a switch. */
+  /** Parses a boolean. */
   boolean isTrue() {
     Boolean on = Spellings.bool(value);
     if (on == null) {
@@ -87,7 +92,9 @@ public record Setting(
     return on;
   }
 
-  /** Reads one of several words, in any case, and returns it as the list spells it. */
+  /**
+   * Matches the value case-insensitively against {@code words}, and returns the matching element.
+   */
   String oneOf(List<String> words) {
     for (String word : words) {
       if (word.equalsIgnoreCase(text())) {
@@ -97,7 +104,7 @@ public record Setting(
     throw refuse("must be one of " + String.join(", ", words) + Nearest.hint(text(), words, ""));
   }
 
-  /** Reads a whole number from {@code min} to {@code max}. */
+  /** Parses an integer from {@code min} to {@code max}. */
   long number(long min, long max) {
     long number = number();
     if (number < min || number > max) {
@@ -107,7 +114,7 @@ public record Setting(
     return number;
   }
 
-  /** Reads a whole number, in bytes or milliseconds if the flag has that unit. */
+  /** Parses an integer, in bytes or milliseconds if the flag has that unit. */
   long number() {
     Long number =
         switch (flag.kind()) {
@@ -126,12 +133,14 @@ public record Setting(
     return number;
   }
 
-  /** Reads a number of 0 or more, of which any beyond the range of an int means "no limit". */
+  /** Parses a non-negative number. Values beyond the int range are capped, and mean "no limit". */
   int count() {
     return (int) Math.min(Integer.MAX_VALUE, number(0, Long.MAX_VALUE));
   }
 
-  /** Reads a number from {@code min}, and lowers it to {@code max} with a warning. */
+  /**
+   * Parses a number of at least {@code min}. A value above {@code max} is lowered with a warning.
+   */
   long capped(long min, long max) {
     long number = number(min, Long.MAX_VALUE);
     if (number > max) {
@@ -141,8 +150,8 @@ public record Setting(
   }
 
   /**
-   * Reads a duration. As in etcd, a bare number in a file is in nanoseconds, and a negative
-   * duration means the same as 0.
+   * Parses a duration. As in etcd, a bare number in a file means nanoseconds, and a negative
+   * duration is equivalent to 0.
    */
   long durationNs() {
     Long ns = GoDuration.parse(value.strip());
@@ -155,13 +164,13 @@ public record Setting(
     return Math.max(0, Math.min(ns, MAX_DURATION_NS));
   }
 
-  /** Reads a duration for which 0 stands for the default. */
+  /** Parses a duration, where 0 selects the flag's default. */
   long durationOrDefaultNs() {
     long ns = durationNs();
     return ns == 0 ? Check.present(GoDuration.parse(flag.defaultValue()), "no duration") : ns;
   }
 
-  /** Reads a list of words, without those that are empty or repeated. */
+  /** Parses a comma-separated list, omitting empty and duplicate items. */
   List<String> list() {
     return Stream.of(value.split(",", -1))
         .map(String::strip)
@@ -170,7 +179,10 @@ public record Setting(
         .toList();
   }
 
-  /** Reads a path that is this value or a part of it; null if it is empty. */
+  /**
+   * Parses {@code text}, which is all or part of this value, as a path. Returns null if it is
+   * empty.
+   */
   @Nullable Path path(String text) {
     try {
       return text.isEmpty() ? null : Path.of(text);
@@ -180,7 +192,10 @@ public record Setting(
     }
   }
 
-  /** Checks numbers, durations and switches, also for flags that have no effect in this version. */
+  /**
+   * Checks the syntax of numbers, durations and booleans, even for flags that have no effect in
+   * this version.
+   */
   void checkForm() {
     switch (flag.kind()) {
       case NUMBER, BYTES, MILLISECONDS -> number();

@@ -16,23 +16,25 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of all layers together. A flag on the command line wins over the environment, the
- * environment over the file, the file over a preset, and that over the default. A value that loses
- * is noted.
+ * The merged settings of all layers. The order of precedence is command line, environment,
+ * configuration file, preset, default. Overridden values are reported in {@link #notes}.
  */
 public final class Settings {
 
-  /** Prefixes of environment variables; the first one wins. */
+  /** Environment variable prefixes, in order of precedence. */
   static final List<String> PREFIXES = List.of("MOORING_", "ETCD_");
 
   /**
-   * Variables with the same prefix that are no settings: the launcher and the loader of plug-ins
-   * read them.
+   * Variables that share the prefix but are not settings. The launcher and the plug-in loader read
+   * them.
    */
   private static final List<String> LAUNCHER_VARIABLES =
       List.of("MOORING_JAVA_OPTS", "MOORING_CLASSPATH", "MOORING_PLUGIN_DIR");
 
-  /** The address of a server, as Kubernetes sets ETCD_PORT when there is a service "etcd". */
+  /**
+   * Matches service address variables. For example, Kubernetes sets {@code ETCD_PORT} if there is a
+   * service named "etcd".
+   */
   private static final String ADDRESS_VARIABLE = "(.*-)?(host|port(-.*)?)";
 
   private final Map<String, Setting> byName = new LinkedHashMap<>();
@@ -48,9 +50,9 @@ public final class Settings {
   /**
    * Resolves all layers.
    *
-   * @param flags values from the command line, by flag name
+   * @param flags the command-line values, by flag name
    * @param environment the process environment
-   * @throws ConfigException when the file cannot be read, or a key or value is not acceptable
+   * @throws ConfigException if the configuration file cannot be read, or a key or value is invalid
    */
   public static Settings resolve(Map<String, String> flags, Map<String, String> environment) {
     Settings settings = new Settings(environment.get("SSL_CERT_FILE"));
@@ -67,19 +69,22 @@ public final class Settings {
     return settings;
   }
 
-  /** Returns whether an environment has a setting in a {@code MOORING_} variable. */
+  /** Returns whether any {@code MOORING_} variable in the environment sets a flag. */
   public static boolean hasOwnVariable(Map<String, String> environment) {
     return FlagCatalogue.instance().all().stream()
         .anyMatch(flag -> !environment.getOrDefault(flag.variable(PREFIXES.get(0)), "").isEmpty());
   }
 
-  /** The configuration file; null without one. */
+  /** Returns the configuration file, or null if there is none. */
   public @Nullable Path configFile() {
     Setting file = get("config-file");
     return file.path(file.value());
   }
 
-  /** The file that replaces the CAs of the machine, as it does for Go; null without one. */
+  /**
+   * Returns {@code SSL_CERT_FILE}, which replaces the system CAs as it does in Go, or null if it is
+   * unset.
+   */
   @Nullable String systemCaFile() {
     return systemCaFile;
   }
@@ -97,12 +102,15 @@ public final class Settings {
     return new Setting(flag, flag.defaultValue(), Source.DEFAULT, "default", this::warn);
   }
 
-  /** Returns whether a layer sets the flag, even to its default. */
+  /** Returns whether any layer sets the flag, even to its default value. */
   boolean isSet(String name) {
     return byName.containsKey(name);
   }
 
-  /** Notes for the log: values that have lost, flags without effect, unknown variables. */
+  /**
+   * Returns notes for the server log: overridden values, flags with no effect, and unknown
+   * variables.
+   */
   public List<String> notes() {
     return List.copyOf(notes);
   }
@@ -117,17 +125,17 @@ public final class Settings {
     warn(setting.warning());
   }
 
-  /** The settings that are ignored because their names are unknown. */
+  /** Returns the settings that are ignored because their names are unknown. */
   List<UnknownSetting> unknown() {
     return List.copyOf(unknown);
   }
 
-  /** Reports that the member starts, but not quite as the settings say. */
+  /** Warns that the member will start, but will not apply the settings as written. */
   void warn(String warning) {
     warnings.add(warning);
   }
 
-  /** The warnings about the settings that have been read. */
+  /** Returns the warnings about the settings read so far. */
   List<String> warnings() {
     return List.copyOf(warnings);
   }
@@ -147,7 +155,7 @@ public final class Settings {
     sorted.forEach(this::reportUnknownVariable);
   }
 
-  /** Other programs use these prefixes, too, so only a name like a setting's gets a warning. */
+  /** Other software uses these prefixes too, so this warns only if the name resembles a setting. */
   private void reportUnknownVariable(String variable, String value) {
     for (String prefix : PREFIXES) {
       if (variable.regionMatches(true, 0, prefix, 0, prefix.length())) {
@@ -216,8 +224,9 @@ public final class Settings {
   }
 
   /**
-   * Wrong indentation or quoting, or a missing value, makes one setting part of another's value. A
-   * secret must not get there, because names and paths appear in the log and in responses.
+   * Wrong indentation or quoting, or a missing value, can make one setting part of another's value.
+   * That must not happen to a secret, because names and paths appear in the server log and in
+   * responses.
    */
   private static void rejectEmbeddedSecret(Setting setting) {
     if (setting.flag().isSecret()) {
@@ -238,7 +247,7 @@ public final class Settings {
     }
   }
 
-  /** Reports settings that have no effect, or not the one that was probably meant. */
+  /** Reports settings that have no effect, or probably not the intended one. */
   private void checkTreatment() {
     for (Setting setting : byName.values()) {
       Flag flag = setting.flag();

@@ -8,17 +8,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ways to write a switch or a number: those of Go's flags and those of YAML 1.1. Templates copy
- * values between flags, variables and files, so each spelling is valid in all three.
+ * Parses booleans and numbers in the syntax of both Go's flags and YAML 1.1. Templates copy values
+ * between flags, environment variables and files, so every spelling is valid in all three.
  */
 final class Spellings {
 
-  /** Longer texts are no numbers, which bounds the time to parse them. */
+  /** Longer text is not parsed as a number, which bounds the parsing time. */
   private static final int MAX_LENGTH = 100;
 
   private Spellings() {}
 
-  /** Reads a switch such as {@code True}, {@code 1} or {@code off}; null if it is none. */
+  /**
+   * Parses a boolean such as {@code True}, {@code 1} or {@code off}. Returns null if it is invalid.
+   */
   static @Nullable Boolean bool(String text) {
     return switch (text.strip().toLowerCase(Locale.ROOT)) {
       case "true", "t", "1", "yes", "y", "on" -> true;
@@ -28,15 +30,15 @@ final class Spellings {
   }
 
   /**
-   * Reads a whole number such as {@code 1_000}, {@code 0x10}, {@code 100.0} or {@code 8.5e+09}. A
+   * Parses an integer such as {@code 1_000}, {@code 0x10}, {@code 100.0} or {@code 8.5e+09}. A
    * leading zero means octal, as in Go and YAML.
    *
-   * @return the nearest long; null if the text is no whole number
+   * @return the value clamped to the long range, or null if the text is not an integer
    */
   static @Nullable Long wholeNumber(String text) {
     String number = text.strip().replace("_", "").toLowerCase(Locale.ROOT);
     if (number.matches("0|-?[1-9][0-9]{0,17}")) {
-      return Long.parseLong(number); // BigDecimal takes 10 ms of a start to initialize
+      return Long.parseLong(number); // Avoids BigDecimal, which adds 10 ms to startup.
     }
     if (number.length() > MAX_LENGTH) {
       return null;
@@ -51,8 +53,8 @@ final class Spellings {
   }
 
   /**
-   * Reads a number of bytes, which may have a binary unit: {@code 8GiB}, {@code 1.5 Mi}. There is
-   * no {@code GB}, since people mean two different sizes by it.
+   * Parses a size in bytes, with an optional binary unit: {@code 8GiB}, {@code 1.5 Mi}. {@code GB}
+   * is not accepted, because it is ambiguous.
    */
   static @Nullable Long bytes(String text) {
     String size = text.strip().toLowerCase(Locale.ROOT);
@@ -63,7 +65,7 @@ final class Spellings {
         : scaled(size.substring(0, end - 1).strip(), 1L << (10 * (unit + 1)));
   }
 
-  /** Reads a number of milliseconds, which may be a duration: {@code 100ms}, {@code 1s}. */
+  /** Parses a number of milliseconds, or a duration such as {@code 100ms} or {@code 1s}. */
   static @Nullable Long milliseconds(String text) {
     Long ns = GoDuration.parse(text.strip());
     if (ns == null) {

@@ -20,17 +20,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS of a member. As in etcd, it has two sides, whose flags differ by the prefix {@code peer-}.
- * The files themselves are read when the member starts.
+ * A member's TLS settings. As in etcd, there is a client side and a peer side, whose flags have the
+ * prefix {@code peer-}. The files are not read until the member starts.
  *
- * @param clients for client URLs and metrics URLs
- * @param peers for peer URLs and for connections to other members
+ * @param clients the configuration for client and metrics URLs
+ * @param peers the configuration for peer URLs and for connections to other members
  */
 public record TlsSettings(TlsConfig clients, TlsConfig peers) {
 
   private static final int MAX_YEARS = 100;
 
-  /** Where Linux distributions and BSD keep the CAs that the machine trusts. */
+  /** The locations of the system CA bundle on Linux distributions and BSD. */
   private static final List<String> SYSTEM_CA_FILES =
       List.of(
           "/etc/ssl/certs/ca-certificates.crt",
@@ -38,14 +38,16 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
           "/etc/ssl/ca-bundle.pem",
           "/etc/ssl/cert.pem");
 
-  /** Names of etcd that Java does not know. */
+  /** Maps the cipher suite aliases that etcd accepts to their Java names. */
   private static final Map<String, String> SHORT_SUITES =
       Map.of(
           "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305", "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
           "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305",
               "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256");
 
-  /** Suites of Go without forward secrecy or without AEAD. They are used only if they are named. */
+  /**
+   * Go's cipher suites that lack forward secrecy or AEAD. They are used only if listed explicitly.
+   */
   private static final List<String> OLDER_SUITES =
       List.of(
           "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA",
@@ -60,7 +62,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
           "TLS_RSA_WITH_AES_256_CBC_SHA",
           "TLS_RSA_WITH_AES_128_CBC_SHA256");
 
-  /** Suites of Go that Java has disabled. */
+  /** Go's cipher suites that Java has disabled. */
   private static final List<String> BROKEN_SUITES =
       List.of(
           "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA",
@@ -100,8 +102,9 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
   }
 
   /**
-   * Returns the flags that {@code certs-dir} stands for. A trusted CA alone would demand
-   * certificates of clients, so that is left out if {@code client-cert-auth} is turned off.
+   * Returns the flags that {@code certs-dir} implies. The client CA is omitted if {@code
+   * client-cert-auth} is turned off, because a trusted CA alone makes client certificates
+   * mandatory.
    */
   static Map<String, String> impliedBy(Setting certsDir, Setting clientAuth) {
     Map<String, String> flags = new LinkedHashMap<>();
@@ -122,7 +125,10 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     return flags;
   }
 
-  /** Like etcd, a member does not open files that no URL needs: templates name them regardless. */
+  /**
+   * As in etcd, files that no URL needs are not opened, because templates set these flags
+   * unconditionally.
+   */
   private static TlsConfig withoutClientTls(Settings settings) {
     for (String name :
         List.of(
@@ -141,7 +147,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     return TlsConfig.NONE;
   }
 
-  /** Warns of a setting that is on or has a value. */
+  /** Warns that a setting has no effect, if it is enabled or has a value. */
   private static void ignore(Setting setting, String reason) {
     if (setting.flag().kind() == Flag.Kind.SWITCH ? setting.isTrue() : !setting.text().isEmpty()) {
       setting.warn("has no effect: " + reason);
@@ -149,11 +155,11 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
   }
 
   @SafeVarargs
-  @SuppressWarnings("varargs") // the array is only read
+  @SuppressWarnings("varargs") // The array is only read.
   private static List<String> hosts(List<URI>... urls) {
     return Stream.of(urls)
         .flatMap(List::stream)
-        // Clients take localhost for the name of a Unix socket.
+        // Clients use localhost as the host name of a Unix socket.
         .map(url -> MemberUrl.socketPath(url) == null ? MemberUrl.host(url) : "localhost")
         .distinct()
         .toList();
@@ -182,7 +188,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
         TlsProvider.valueOf(provider.toUpperCase(Locale.ROOT)));
   }
 
-  /** Returns 1.2, 1.3, or nothing for a setting without a value. */
+  /** Returns "1.2", "1.3", or an empty string if the setting has no value. */
   private static String version(Setting setting) {
     if (!setting.text().matches("(?i)(TLSv?1\\.[23])?")) {
       throw setting.refuse("must be one of TLS1.2, TLS1.3");
@@ -218,10 +224,11 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
   }
 
   /**
-   * The flags of one side.
+   * The TLS flags of either the client side or the peer side.
    *
-   * @param prefix of flags such as {@code cert-file}
-   * @param party prefix of the flags about certificates of others, such as {@code crl-file}
+   * @param prefix the prefix of flags such as {@code cert-file}
+   * @param party the prefix of flags that concern the remote party's certificate, such as {@code
+   *     crl-file}
    */
   private record Side(Settings settings, String prefix, String party) {
 
@@ -240,7 +247,10 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       return (int) Math.max(1, settings.get("self-signed-cert-validity").capped(0, MAX_YEARS));
     }
 
-    /** The client side makes no connections. Its files are checked, as in etcd. */
+    /**
+     * Returns the key pair for outgoing connections. The client side makes none, but its files are
+     * still validated, as in etcd.
+     */
     private @Nullable KeyFiles connection(boolean hasCertificate) {
       Setting certificate = settings.get(prefix + "client-cert-file");
       Setting key = settings.get(prefix + "client-key-file");
@@ -285,7 +295,9 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
           clientAuth.isTrue() && party.equals("client-"));
     }
 
-    /** Returns the CAs that etcd uses when it must demand certificates and is given no CA. */
+    /**
+     * Returns the system CAs, which etcd uses if certificates are required but no CA is configured.
+     */
     private PemFile systemCas(Setting clientAuth) {
       String flag = prefix + "trusted-ca-file";
       Path bundle =

@@ -3,16 +3,16 @@ package io.mooring.config;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key, variable or option that is ignored because nothing has its name. The member starts, as
- * etcd would, but with a default in place of the value that its operator has written.
+ * A key, variable or option that is ignored because its name is unknown. The member starts, as etcd
+ * would, but uses a default instead of the value that the operator wrote.
  *
- * @param warning names its place, and the setting that was meant
- * @param meant the known name, which has no text of the user; null if none is similar
+ * @param warning says where the name appears and which setting was probably intended
+ * @param meant the closest known name, which contains no user input; null if none is similar
  */
 public record UnknownSetting(String warning, @Nullable String meant) {
 
   /**
-   * Describes one.
+   * Creates an instance with the standard warning.
    *
    * @param subject the beginning of the warning, such as {@code unknown key}
    */

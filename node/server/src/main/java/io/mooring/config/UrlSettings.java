@@ -12,10 +12,13 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads the URLs on which a member listens, and those that it advertises. */
+/** Reads a member's listen and advertise URLs. */
 final class UrlSettings {
 
-  /** Scheme, user, host with port, and a query or fragment, of a URL without a path. */
+  /**
+   * Matches a URL without a path. The groups are scheme, user info, host and port, and query or
+   * fragment.
+   */
   private static final Pattern WEB_URL =
       Pattern.compile("(?i)(https?)://([^/?#]*@)?([^/?#@]*)/?([?#].*)?");
 
@@ -36,7 +39,8 @@ final class UrlSettings {
     Setting advertise = settings.get("advertise-client-urls");
     Source listenSource = settings.get("listen-client-urls").source();
     if (advertise.source() == Source.DEFAULT && listenSource != Source.DEFAULT) {
-      // etcd demands the setting beside a flag or a variable, but not in a file.
+      // etcd requires this setting if a flag or variable sets the listen URLs, but not if a file
+      // does.
       if (listenSource != Source.FILE) {
         throw ConfigException.of(
             "--advertise-client-urls is required when --listen-client-urls is set explicitly");
@@ -50,7 +54,8 @@ final class UrlSettings {
       try {
         urls.add(url(advertise, text));
       } catch (ConfigException e) {
-        // Few clients use these URLs, so one such as http://$(POD_IP):2379 goes unnoticed in etcd.
+        // Few clients use these URLs, so a broken one such as http://$(POD_IP):2379 goes unnoticed
+        // in etcd.
         if (!text.matches("https?://[^/]+:[0-9]*|unixs?:.*")) {
           throw e;
         }
@@ -64,7 +69,7 @@ final class UrlSettings {
     return listening.stream().map(DefaultHost::replaceWildcard).distinct().toList();
   }
 
-  /** Reads URLs to listen on. As in etcd, a host is an IP address or localhost. */
+  /** Reads listen URLs. As in etcd, the host must be an IP address or localhost. */
   private static List<URI> listenUrls(Setting setting) {
     List<URI> urls = urls(setting);
     for (URI url : urls) {
@@ -82,13 +87,13 @@ final class UrlSettings {
     return texts(setting).stream().map(text -> url(setting, text)).distinct().toList();
   }
 
-  /** As in etcd, an empty list stands for the default. */
+  /** As in etcd, an empty list selects the default. */
   private static List<String> texts(Setting setting) {
     String fallback = setting.flag().defaultValue();
     return setting.list().isEmpty() && !fallback.isEmpty() ? List.of(fallback) : setting.list();
   }
 
-  /** Reads a URL that is a part of a setting. */
+  /** Parses one URL within a setting's value. */
   static URI url(Setting setting, String text) {
     URI url;
     try {
@@ -104,8 +109,8 @@ final class UrlSettings {
   }
 
   /**
-   * Returns scheme, host and port of an {@code http} or {@code https} URL without a path, and any
-   * other text as it is. etcd accepts a user, a query and a fragment, and ignores them.
+   * Reduces an {@code http} or {@code https} URL without a path to its scheme, host and port, and
+   * returns any other text unchanged. etcd accepts and ignores user info, a query and a fragment.
    */
   static String origin(Setting setting, String text) {
     Matcher parts = WEB_URL.matcher(text);

@@ -23,27 +23,27 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * Reads YAML and JSON as etcd does: the case of keys does not matter, and the last of equal keys
- * wins. It works on the nodes of the parser, so a document creates no Java objects, aliases are not
- * expanded, and each scalar stays the text that its flag will parse.
+ * Reads YAML and JSON as etcd does: keys are case-insensitive, and the last duplicate key wins. It
+ * works directly on the parser's nodes, so a document cannot instantiate Java objects, aliases are
+ * not expanded, and each scalar remains text for its flag to parse.
  */
 final class YamlDocument {
 
   /**
    * An entry of a mapping.
    *
-   * @param key as it is written
-   * @param definesAnchor whether the value has an anchor here, rather than being an alias
+   * @param key the key as written
+   * @param definesAnchor whether the value defines an anchor here, as opposed to being an alias
    */
   record Entry(String key, Node value, boolean definesAnchor) {}
 
   private YamlDocument() {}
 
   /**
-   * Returns the first document of a text; null if there is none.
+   * Returns the first document in the text, or null if there is none.
    *
-   * @param onFurther runs if a later document has anything
-   * @throws YAMLException if the first is malformed
+   * @param onFurther runs if a later document is not empty
+   * @throws YAMLException if the first document is malformed
    */
   static @Nullable Node parse(String text, Runnable onFurther) {
     Iterator<Node> documents =
@@ -68,28 +68,27 @@ final class YamlDocument {
     }
   }
 
-  /** SnakeYAML refuses the tabs that indent JSON, and those between a key and its value. */
+  /** SnakeYAML rejects tabs that indent JSON, and tabs between a key and its value. */
   private static String withoutTabs(String text) {
     return text.stripLeading().startsWith("{")
         ? text.replace('\t', ' ')
         : text.replaceAll("(?m)^( *+(?:[\\w-]++:|-))[ \t]++", "$1 ");
   }
 
-  /** Whether a node is null, in any of its spellings. */
+  /** Returns whether a node is a YAML null, in any spelling. */
   static boolean isNull(Node node) {
     return node instanceof ScalarNode && node.getTag().equals(Tag.NULL);
   }
 
-  /** Returns the text of a scalar, which is empty for null; null for a list or a mapping. */
+  /** Returns a scalar's text, an empty string for a YAML null, or null for a list or mapping. */
   static @Nullable String scalar(Node node) {
     return node instanceof ScalarNode scalar ? (isNull(node) ? "" : scalar.getValue()) : null;
   }
 
   /**
-   * Returns the entries of a mapping by their keys in lower case, with those that {@code <<} merges
-   * into it.
+   * Returns a mapping's entries by lowercase key, including those merged in with {@code <<}.
    *
-   * @param repeated receives each key that the mapping has more than once
+   * @param repeated receives each duplicate key
    */
   static Map<String, Entry> entries(MappingNode mapping, Consumer<String> repeated) {
     return entries(mapping, repeated, Collections.newSetFromMap(new IdentityHashMap<>()));
@@ -113,7 +112,7 @@ final class YamlDocument {
       } else {
         String written = Objects.requireNonNullElse(scalar(entry.getKeyNode()), "?");
         String key = written.toLowerCase(Locale.ROOT);
-        // The node of an alias is that of its anchor, which stands earlier in the text.
+        // An alias resolves to its anchor's node, which appears earlier in the text.
         boolean definesAnchor =
             value.getAnchor() != null
                 && value.getStartMark().getIndex() > entry.getKeyNode().getStartMark().getIndex();

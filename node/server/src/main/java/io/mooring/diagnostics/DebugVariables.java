@@ -8,9 +8,8 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 
 /**
- * The content of etcd's page {@code /debug/vars}: the state of Raft and the size of the heap, for a
- * look into a running member. The fields have the names of etcd and of Go, as far as they mean
- * something here. Any thread.
+ * The content of etcd's {@code /debug/vars} page, for inspecting a running member: Raft state and
+ * heap size. The fields use etcd's and Go's names where those apply. Thread-safe.
  */
 public final class DebugVariables {
 
@@ -18,19 +17,18 @@ public final class DebugVariables {
   private final Consensus consensus;
   private final MemberLinks links;
 
-  /** Creates the variables of a member. */
   public DebugVariables(long memberId, Consensus consensus, MemberLinks links) {
     this.memberId = memberId;
     this.consensus = consensus;
     this.links = links;
   }
 
-  /** Returns the present values. */
+  /** Returns the current values. */
   public JsonObject read() {
     Runtime runtime = Runtime.getRuntime();
     long used = runtime.totalMemory() - runtime.freeMemory();
     return new JsonObject()
-        // Arguments may tell more than every reader of this page should know.
+        // Omit the arguments, which may be sensitive.
         .put("cmdline", new JsonArray().add("mooring"))
         .put(
             "memstats",

@@ -17,13 +17,16 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * Checks the health of this member for {@code /health}, {@code /livez} and {@code /readyz}: whether
- * it can answer reads, and whether an alarm reports a problem with its data. Needs no
- * authentication. One for each client loop.
+ * Implements {@code /health}, {@code /livez} and {@code /readyz}: checks whether this member can
+ * serve reads, and whether an alarm reports a problem with its data. Requires no authentication.
+ * Each client event loop has its own instance.
  */
 public final class Probes {
 
-  /** Why a member is not ready while it starts or stops. Only the metrics URLs can report this. */
+  /**
+   * The reason that a member is not ready during startup or shutdown. Only the metrics URLs can
+   * report it.
+   */
   public static final String NOT_LISTENING = "the client URLs do not accept connections";
 
   private static final ByteString HEALTH_KEY = ByteString.copyFromUtf8("health");
@@ -39,10 +42,11 @@ public final class Probes {
   private final BooleanSupplier disputed;
 
   /**
-   * Creates the probes of a loop.
+   * Creates the probes for one event loop.
    *
    * @param listening whether the client URLs accept connections; must not block
-   * @param disputed whether another voter has another state, and no majority has decided
+   * @param disputed whether there is a state hash mismatch with another voting member that no
+   *     majority has resolved
    */
   public Probes(
       Loop loop,
@@ -61,7 +65,7 @@ public final class Probes {
     this.disputed = disputed;
   }
 
-  /** The single checks of {@code /livez} and {@code /readyz}. */
+  /** The individual checks of {@code /livez} and {@code /readyz}. */
   public enum Check {
     DATA_CORRUPTION("data_corruption"),
     SERIALIZABLE_READ("serializable_read"),
@@ -74,7 +78,7 @@ public final class Probes {
       this.label = label;
     }
 
-    /** The name in URLs and metrics. */
+    /** Returns the name used in URLs and metrics. */
     public String label() {
       return label;
     }
@@ -89,7 +93,8 @@ public final class Probes {
   /**
    * Runs a check.
    *
-   * @return why it fails, or an empty text when it passes; completes on the loop, never fails
+   * @return the reason for failure, or an empty string if the check passes; completes on the event
+   *     loop and never fails
    */
   public Future<String> run(Check check) {
     return switch (check) {
@@ -104,23 +109,26 @@ public final class Probes {
     };
   }
 
-  /** Whether the client URLs accept connections, without which the member is not ready. */
+  /** Returns whether the client URLs accept connections, which readiness requires. */
   public boolean listening() {
     return listening.getAsBoolean();
   }
 
-  /** Counts the result of a check of {@code /readyz}, or else of {@code /livez}. */
+  /**
+   * Counts a check's result, for {@code /readyz} if {@code readiness} is true and otherwise for
+   * {@code /livez}.
+   */
   public void record(boolean readiness, Check check, boolean passed) {
     stats.probed(readiness, check, passed);
   }
 
   /**
-   * Runs the check of {@code /health}.
+   * Runs the {@code /health} check.
    *
-   * @param excludedAlarms names of alarms to ignore
-   * @param serializable whether a member without a leader counts as healthy. That is a probe of
-   *     liveness, so a member that is starting or stopping passes it, too
-   * @return what is wrong, or an empty text when the member is healthy
+   * @param excludedAlarms the names of alarms to ignore
+   * @param serializable whether a member without a leader counts as healthy. This makes it a
+   *     liveness probe, so a member also passes during startup and shutdown
+   * @return the problem, or an empty string if the member is healthy
    */
   public Future<String> health(Set<String> excludedAlarms, boolean serializable) {
     return findFault(excludedAlarms, serializable)
@@ -153,7 +161,10 @@ public final class Probes {
             });
   }
 
-  /** Reads a key. Without a leader this ends with the server's own timeout and its text. */
+  /**
+   * Reads a key. Without a leader, a linearizable read yields the text of the server's own timeout
+   * error.
+   */
   private Future<String> testRead(boolean serializable) {
     Future<View> view =
         serializable

@@ -12,7 +12,10 @@ import java.util.function.BiConsumer;
 import java.util.function.ObjDoubleConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Counters and durations of the services, over all client loops of a member. Any thread. */
+/**
+ * Service counters and durations, aggregated over all of a member's client event loops.
+ * Thread-safe.
+ */
 public final class ServiceStats {
 
   private final SlowRequests slow;
@@ -33,7 +36,7 @@ public final class ServiceStats {
   private final Map<Probes.Check, ProbeResults> live = results(Probes.LIVE);
   private final Map<Probes.Check, ProbeResults> ready = results(Probes.READY);
 
-  /** Counts how often a health check passed and failed, and keeps its last result. */
+  /** Counts a health check's passes and failures, and keeps its last result. */
   public static final class ProbeResults {
     private final LongAdder passed = new LongAdder();
     private final LongAdder failed = new LongAdder();
@@ -44,28 +47,25 @@ public final class ServiceStats {
       passing = pass;
     }
 
-    /** How often the check has passed. */
     public long passed() {
       return passed.sum();
     }
 
-    /** How often the check has failed. */
     public long failed() {
       return failed.sum();
     }
 
-    /** Whether the last run passed; false before the first run. */
+    /** Returns whether the last run passed, or false before the first run. */
     public boolean passing() {
       return passing;
     }
   }
 
-  /** Creates counters at zero, and a log of slow requests with etcd's thresholds. */
+  /** Creates an instance whose slow request log uses etcd's default thresholds. */
   public ServiceStats() {
     this(new SlowRequests(300_000_000, 100_000_000));
   }
 
-  /** Creates counters at zero. */
   public ServiceStats(SlowRequests slow) {
     this.slow = slow;
     for (Command.BodyCase kind : Command.BodyCase.values()) {
@@ -79,7 +79,7 @@ public final class ServiceStats {
     return results;
   }
 
-  /** The log of slow requests. */
+  /** Returns the slow request log. */
   public SlowRequests slow() {
     return slow;
   }
@@ -104,7 +104,7 @@ public final class ServiceStats {
     proposalsFailed.increment();
   }
 
-  /** Durations of one kind of write, from proposal to outcome. */
+  /** Returns the durations of one kind of write, from proposal to outcome. */
   public DurationsByResult writes(Command.BodyCase kind) {
     return Check.present(writes.get(kind), "every kind of command is timed");
   }
@@ -113,44 +113,47 @@ public final class ServiceStats {
     Check.present((readiness ? ready : live).get(check), "a check of this probe").add(pass);
   }
 
-  /** Range requests that were valid. */
+  /** Returns the number of valid range requests. */
   public long ranges() {
     return ranges.sum();
   }
 
-  /** Transactions that were valid. */
+  /** Returns the number of valid transactions. */
   public long txns() {
     return txns.sum();
   }
 
-  /** Proposals that have begun. */
+  /** Returns the number of proposals started. */
   public long proposals() {
     return proposalsBegun.sum();
   }
 
-  /** Proposals without an outcome so far. */
+  /** Returns the number of proposals that have no outcome yet. */
   public long proposalsPending() {
     return Math.max(0, proposalsBegun.sum() - proposalsEnded.sum());
   }
 
-  /** Proposals that ended without an outcome: refused by consensus, or timed out. */
+  /**
+   * Returns the number of proposals that got no outcome, because consensus rejected them or they
+   * timed out.
+   */
   public long proposalsFailed() {
     return proposalsFailed.sum();
   }
 
-  /** Counts an attempt to promote a learner; {@code failure} is null when it succeeded. */
+  /** Counts an attempt to promote a learner. {@code failure} is null if it succeeded. */
   public void promoted(@Nullable Throwable failure) {
     if (failure == null) {
       promotions.increment();
     } else if (failure instanceof EtcdException refusal) {
-      // The texts are constants of EtcdError, so the map stays small.
+      // The texts are EtcdError constants, so the map stays small.
       promotionFailures
           .computeIfAbsent(refusal.error().text(), text -> new LongAdder())
           .increment();
     }
   }
 
-  /** Learners that this member has promoted as the leader. */
+  /** Returns the number of learners that this member has promoted as the leader. */
   public long promotions() {
     return promotions.sum();
   }
@@ -160,37 +163,40 @@ public final class ServiceStats {
     promotionFailures.forEach((text, count) -> visitor.accept(text, count.sum()));
   }
 
-  /** How often {@code /health} found the member healthy. */
+  /** Returns how many {@code /health} checks have passed. */
   public long healthSuccesses() {
     return healthSuccesses.sum();
   }
 
-  /** How often {@code /health} found a fault. */
+  /** Returns how many {@code /health} checks have failed. */
   public long healthFailures() {
     return healthFailures.sum();
   }
 
-  /** Durations of range requests, from arrival to answer. */
+  /** Returns the durations of range requests, from arrival to response. */
   public DurationsByResult rangeRequests() {
     return rangeRequests;
   }
 
-  /** Durations of transactions that only read. */
+  /** Returns the durations of read-only transactions. */
   public DurationsByResult readOnlyTxns() {
     return readOnlyTxns;
   }
 
-  /** Durations of range requests without the wait for a current view. */
+  /** Returns the durations of range requests, excluding the wait for a current view. */
   public DurationsByResult scans() {
     return scans;
   }
 
-  /** Passes the durations of writes, from proposal to outcome, to the visitor by command. */
+  /** Passes each command type's write durations, from proposal to outcome, to the visitor. */
   public void forEachWrite(BiConsumer<Command.BodyCase, DurationsByResult> visitor) {
     writes.forEach(visitor);
   }
 
-  /** Passes the results of {@code /readyz}, or else of {@code /livez}, to the visitor. */
+  /**
+   * Passes each check's results to the visitor, for {@code /readyz} if {@code readiness} is true
+   * and otherwise for {@code /livez}.
+   */
   public void forEachCheck(boolean readiness, BiConsumer<Probes.Check, ProbeResults> visitor) {
     (readiness ? ready : live).forEach(visitor);
   }

@@ -1,8 +1,9 @@
 /**
- * What a member tells an operator about its services: health checks, counters and durations of
- * requests, the log of slow requests, and the state of Raft.
+ * What a member reports to operators about its services: health probes, request counters and
+ * durations, the slow request log, and Raft state. Start with {@link
+ * io.mooring.diagnostics.ServiceStats} or {@link io.mooring.diagnostics.Probes}.
  *
- * <p>Each class states which threads may call it. This package never writes to the store.
+ * <p>Each class documents which threads may call it. This package never writes to the store.
  *
  * <p>Internal: not a supported API.
  */

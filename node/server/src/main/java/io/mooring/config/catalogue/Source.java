@@ -3,22 +3,22 @@ package io.mooring.config.catalogue;
 import io.mooring.client.internal.NamespaceKeys;
 import java.util.List;
 
-/** A prefix that the catalogue follows, and the layout of the keys under it. */
+/** A key prefix that the catalog follows, and the layout of the keys under it. */
 public record Source(Layout layout, String prefix) {
 
-  /** The instances of the Java client that are up. Dubbo's applications register here too. */
+  /** The Java client's instances that are up. Dubbo applications also register here. */
   public static final Source SERVING = new Source(Layout.MOORING, NamespaceKeys.DEFAULT.serving());
 
-  /** The instances of the Java client that are not up. */
+  /** The Java client's instances that are not up. */
   public static final Source STANDBY = new Source(Layout.MOORING, NamespaceKeys.DEFAULT.standby());
 
-  /** The operators' control keys, which are no instances. */
+  /** Operator overrides, which are not instances. */
   public static final Source CONTROL = new Source(Layout.MOORING, NamespaceKeys.DEFAULT.control());
 
-  /** The keys of TTL checks, of which only the end matters. */
+  /** TTL check keys. Only their deletion matters to the catalog. */
   public static final Source ALIVE = new Source(Layout.MOORING, NamespaceKeys.DEFAULT.alive());
 
-  /** What is followed without any setting. */
+  /** The sources that are followed by default. */
   public static final List<Source> DEFAULTS =
       List.of(
           SERVING,
@@ -33,14 +33,15 @@ public record Source(Layout layout, String prefix) {
           new Source(Layout.DUBBO, "/dubbo/"),
           new Source(Layout.SKYDNS, "/skydns/"));
 
-  /** Returns whether it is also followed below the root of a namespace. */
+  /** Returns whether this source is followed in the given namespace. */
   public boolean isIn(NamespaceKeys namespace) {
     return namespace.isDefault() || prefix.startsWith("/");
   }
 
   /**
-   * Returns whether instances are known by their address, and not by the end of their key. That of
-   * Dubbo has the time of its start, and that of go-zero its lease, so a drain would not last.
+   * Returns whether instances are identified by address instead of by the end of their key. Dubbo's
+   * key contains the start time and go-zero's contains the lease, so a drain would not survive a
+   * restart.
    */
   public boolean idIsAddress() {
     return layout == Layout.DUBBO || layout == Layout.GO_ZERO;

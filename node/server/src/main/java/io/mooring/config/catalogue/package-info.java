@@ -1,8 +1,9 @@
 /**
- * What the settings can tell the catalogue of services to follow: prefixes, and the layouts of the
- * keys under them. Immutable values, for any thread. The registry decodes the keys.
+ * The key prefixes that the service catalog can be configured to follow, and the key layouts under
+ * them. Start with {@link io.mooring.config.catalogue.Source}. All values are immutable and
+ * thread-safe. The registry module decodes the keys.
  *
- * <p>This package is internal.
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.config.catalogue;

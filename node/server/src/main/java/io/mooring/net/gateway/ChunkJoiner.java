@@ -20,12 +20,12 @@ import io.vertx.core.http.HttpServerResponse;
 import java.util.ArrayDeque;
 
 /**
- * Sends several writes to an HTTP/1.1 response as one chunk. Clients such as etcd3gw parse each
- * chunk of a stream as one message, and Netty makes a chunk of each write. One write for a whole
- * message would keep all its text in memory, for every client that reads slowly.
+ * Sends several writes to an HTTP/1.1 response as a single chunk. Clients such as etcd3gw parse
+ * each chunk of a stream as one message, but Netty turns each write into a chunk. Writing a whole
+ * message in one piece would keep its entire text in memory for every slow client.
  *
- * <p>This handler frames such a chunk itself, and writes it past Netty's encoder. Vert.x may queue
- * writes, so an empty write marks where the chunk begins. Confined to the connection's event loop.
+ * <p>This handler frames the chunk itself and bypasses Netty's encoder. Vert.x may queue writes, so
+ * an empty write marks where the chunk begins. Confined to the connection's event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty reports results through the promises
 final class ChunkJoiner extends ChannelOutboundHandlerAdapter {
@@ -34,10 +34,10 @@ final class ChunkJoiner extends ChannelOutboundHandlerAdapter {
 
   private final ChannelHandlerContext encoder;
 
-  /** Lengths of the chunks whose marks have not arrived yet. */
+  /** The lengths of announced chunks whose marker writes have not arrived yet. */
   private final ArrayDeque<Long> announced = new ArrayDeque<>(1);
 
-  /** What is missing of the current chunk; 0 outside of one. */
+  /** Bytes remaining in the current chunk; 0 between chunks. */
   private long missingBytes;
 
   private ChunkJoiner(ChannelHandlerContext encoder) {
@@ -45,9 +45,9 @@ final class ChunkJoiner extends ChannelOutboundHandlerAdapter {
   }
 
   /**
-   * Joins the next writes to a response, whose headers must be set.
+   * Joins the next writes to the response into one chunk. The response headers must already be set.
    *
-   * @param lengthBytes exactly the length of those writes together
+   * @param lengthBytes the exact total length of those writes
    */
   static void beginChunk(HttpServerRequest request, long lengthBytes) {
     ChannelPipeline pipeline =
@@ -55,7 +55,7 @@ final class ChunkJoiner extends ChannelOutboundHandlerAdapter {
             .pipeline();
     ChannelHandlerContext encoder = pipeline.context(HttpResponseEncoder.class);
     if (encoder == null) {
-      return; // the connection has closed
+      return; // The connection has closed.
     }
     ChunkJoiner joiner = pipeline.get(ChunkJoiner.class);
     if (joiner == null) {

@@ -10,8 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP paths of etcd's gateway, and the RPC behind each of them. Every path takes POST requests
- * whose whole body is the request message. An RPC without a path is for gRPC only.
+ * Maps the HTTP paths of etcd's gateway to RPCs. Every path accepts POST requests whose entire body
+ * is the request message. An RPC without a path is available only over gRPC.
  */
 final class GatewayRoutes {
 
@@ -74,15 +74,15 @@ final class GatewayRoutes {
 
   private GatewayRoutes() {}
 
-  /** An RPC with the types of its messages. */
+  /** An RPC and its message types. */
   record Route(GrpcMethod method, MessageType request, MessageType reply) {}
 
-  /** Returns the RPC of a path, or null. */
+  /** Returns the route for a path, or null. */
   static @Nullable Route find(String path) {
     return BY_PATH.get(path);
   }
 
-  /** All routes by their paths; read only. */
+  /** Returns an unmodifiable map of all routes by path. */
   static Map<String, Route> byPath() {
     return BY_PATH;
   }

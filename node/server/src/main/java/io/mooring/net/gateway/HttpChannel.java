@@ -13,22 +13,22 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries a call over one HTTP request and its response. A stream of replies has one object on each
- * line, and with HTTP/1.1 one in each chunk.
+ * Carries a call over one HTTP request and its response. A response stream has one object per line
+ * and, with HTTP/1.1, one per chunk.
  */
 final class HttpChannel implements TextChannel {
 
   private static final CharSequence JSON = HttpHeaders.createOptimized("application/json");
 
-  /** etcd's gateway passes the header of the gRPC response on; clients may look for it. */
+  /** etcd's gateway forwards this gRPC response header, and clients may look for it. */
   private static final CharSequence GRPC_CONTENT_TYPE =
       HttpHeaders.createOptimized("Grpc-Metadata-Content-Type");
 
   private static final CharSequence GRPC = HttpHeaders.createOptimized("application/grpc");
 
   /**
-   * How much of a refused body is read and dropped. Many clients read the response only after they
-   * have sent everything, and closing the connection earlier could destroy it.
+   * How much of a rejected request's body is read and discarded. Many clients read the response
+   * only after sending everything, and could lose it if the connection closed earlier.
    */
   private static final long MAX_DROPPED_BYTES = 16 << 20;
 
@@ -36,7 +36,7 @@ final class HttpChannel implements TextChannel {
   private final HttpServerResponse response;
   private long droppedBytes;
 
-  /** Null until the channel is opened. A request that is refused before that has no call. */
+  /** Null until the channel is opened. A request that is rejected earlier has no call. */
   private @Nullable JsonTransport call;
 
   HttpChannel(HttpServerRequest request) {
@@ -70,7 +70,7 @@ final class HttpChannel implements TextChannel {
     droppedBytes += byteCount;
     if (droppedBytes > MAX_DROPPED_BYTES) {
       if (request.version() == HttpVersion.HTTP_2) {
-        // Other requests use the connection. Flow control stops this one.
+        // Other requests share the connection, so stop this one with flow control.
         request.pause();
       } else {
         request.connection().close();
@@ -124,7 +124,7 @@ final class HttpChannel implements TextChannel {
 
   @Override
   public void pause() {
-    // A request of HTTP/2 throws if it is paused or resumed after its end.
+    // An HTTP/2 request throws if it is paused or resumed after it has ended.
     if (!request.isEnded()) {
       request.pause();
     }

@@ -29,33 +29,34 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts a JSON object to a protobuf message, by the rules of etcd's gateway: fields are named as
- * in the proto file or in lower camel case, numbers may be strings, bytes are in any form of
- * base64, enums are names or numbers, and unknown fields are ignored. Everything else is strict. A
- * refusal names the field, and never its value, which may be a password.
+ * Converts a JSON object to a protobuf message by the rules of etcd's gateway: field names are as
+ * in the proto file or in lower camel case, numbers may be strings, bytes may use any Base64
+ * variant, enums are names or numbers, and unknown fields are ignored. Everything else is strict.
+ * An error names the field but never its value, which may be a password.
  *
- * <p>It encodes the message as it reads the text, and builds no objects: whether the member has
- * memory for those is decided later, as for gRPC.
+ * <p>The decoder writes the wire format while it reads the text, and builds no message objects. As
+ * for gRPC, whether the member has memory for those is decided later.
  */
 final class JsonDecoder {
 
   private static final JsonFactory FACTORY =
       JsonFactory.builder()
-          // Otherwise the factory keeps thousands of names for ever, also unknown and long ones.
+          // Otherwise the factory retains thousands of names forever, including long and unknown
+          // ones.
           .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
           .streamReadConstraints(
               StreamReadConstraints.builder()
                   .maxNestingDepth(JsonSplitter.MAX_DEPTH)
-                  // JsonSplitter limits the whole text.
+                  // JsonSplitter limits the total length.
                   .maxStringLength(Integer.MAX_VALUE)
                   .build())
           .build();
 
-  /** A number as JSON has it, which strings may contain too. */
+  /** Matches a JSON number, which may also appear inside a string. */
   private static final Pattern NUMBER =
       Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]{1,9})?");
 
-  /** Enough for every 64-bit number, and little to compute with. */
+  /** Long enough for any 64-bit number, and short enough to parse cheaply. */
   private static final int MAX_NUMBER_CHARS = 64;
 
   private static final int MAX_DIGITS = 20;
@@ -72,11 +73,11 @@ final class JsonDecoder {
   }
 
   /**
-   * Converts an object.
+   * Converts a JSON object.
    *
-   * @param json a text that begins with a bracket
+   * @param json text that begins with an opening brace
    * @return the encoded message
-   * @throws EtcdException INVALID_ARGUMENT if the text is no JSON, or does not fit the type
+   * @throws EtcdException INVALID_ARGUMENT if the text is not valid JSON or does not match the type
    */
   static byte[] decode(MessageType type, ByteBuffer json) {
     int textBytes = json.remaining();
@@ -97,12 +98,12 @@ final class JsonDecoder {
     return FACTORY.createParser(text.array(), 0, text.limit());
   }
 
-  /** Returns the refusal of a request; the text completes "invalid request:". */
+  /** Returns the error for an invalid request. The text follows "invalid request:". */
   static EtcdException invalid(String text) {
     return new TransportError(Code.INVALID_ARGUMENT, "invalid request: " + text).exception();
   }
 
-  /** Returns the refusal of the present field. */
+  /** Returns the error for an invalid value in the current field. */
   private EtcdException invalidField(String rule) {
     return invalid(parser.getParsingContext().pathAsPointer() + " " + rule);
   }
@@ -152,7 +153,7 @@ final class JsonDecoder {
     }
   }
 
-  /** Encodes the present value. */
+  /** Encodes the current value. */
   private void value(Field field) throws IOException {
     FieldDescriptor descriptor = field.descriptor();
     int number = descriptor.getNumber();
@@ -195,7 +196,7 @@ final class JsonDecoder {
     throw invalidField("must be a whole number from " + min + " to " + max);
   }
 
-  /** Parses a whole number, which may have the form {@code 1.5e1}; returns null if it is none. */
+  /** Parses an integer, which may be written like {@code 1.5e1}. Returns null if it is not one. */
   private static @Nullable BigInteger parse(String text) {
     if (text.length() > MAX_NUMBER_CHARS || !NUMBER.matcher(text).matches()) {
       return null;
@@ -205,7 +206,7 @@ final class JsonDecoder {
     if (number.signum() == 0) {
       return BigInteger.ZERO;
     }
-    // This also keeps exponents from making huge numbers.
+    // This also stops large exponents from producing huge numbers.
     if (wholeDigits < 1 || wholeDigits > MAX_DIGITS) {
       return null;
     }
@@ -225,20 +226,20 @@ final class JsonDecoder {
     if (parser.currentToken() == JsonToken.VALUE_STRING) {
       String text = parser.getText();
       if (text.indexOf('\n') >= 0) {
-        // Many encoders end lines, and Go's decoder ignores that.
+        // Many encoders wrap lines, and Go's decoder ignores the line breaks.
         text = text.replaceAll("[\r\n]", "");
       }
       boolean url = text.indexOf('-') >= 0 || text.indexOf('_') >= 0;
       try {
         return (url ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(text);
       } catch (IllegalArgumentException notBase64) {
-        // Refused below.
+        // Rejected below.
       }
     }
     throw invalidField("must be a base64 string");
   }
 
-  /** Returns nothing for a name that this version does not know. */
+  /** Returns an empty result for an enum name that this version does not know. */
   private OptionalInt enumValue(FieldDescriptor field) throws IOException {
     JsonToken token = parser.currentToken();
     if (token == JsonToken.VALUE_STRING) {
@@ -271,7 +272,10 @@ final class JsonDecoder {
     used += value.length;
   }
 
-  /** The length of a message is known only at its end, so the message moves to make room for it. */
+  /**
+   * A nested message's length is known only at its end, so its bytes are then shifted to make room
+   * for the length prefix.
+   */
   private void writeMessage(int field, MessageType type) throws IOException {
     writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
     int start = used;

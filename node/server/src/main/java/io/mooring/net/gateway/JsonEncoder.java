@@ -18,14 +18,15 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * Converts encoded protobuf messages to the JSON of etcd's gateway: names as in the proto file,
- * 64-bit numbers as strings, bytes in base64, and no fields with default values.
+ * Converts encoded protobuf messages to the JSON of etcd's gateway: field names as in the proto
+ * file, 64-bit numbers as strings, bytes in Base64, and default values omitted.
  *
- * <p>It reads the encoded bytes, of which replies consist already, without building a message
- * object: a watch event costs a tenth of what protobuf's own {@code JsonFormat} takes. And it can
- * stop anywhere, so a reply of any size becomes text piece by piece, as fast as the client reads.
+ * <p>Responses are already encoded, and this class reads their bytes without building message
+ * objects. A watch event costs a tenth as much as with protobuf's {@code JsonFormat}. Encoding can
+ * also pause anywhere, so a response of any size is converted incrementally, as fast as the client
+ * reads.
  *
- * <p>The fields of a message must be encoded in the order of their numbers, as all replies are.
+ * <p>A message's fields must be encoded in field number order, which is true of all responses.
  */
 final class JsonEncoder {
 
@@ -34,26 +35,29 @@ final class JsonEncoder {
   private static final byte[] HEX = ascii("0123456789abcdef");
   private static final Base64.Encoder BASE64 = Base64.getEncoder();
 
-  /** Part of a bytes value that is converted at once. Only the last part may need padding. */
+  /**
+   * How much of a bytes value is converted at a time. A multiple of 3, so only the last slice can
+   * need padding.
+   */
   private static final int SLICE_BYTES = 48 << 10;
 
   private static final int FIRST_BYTES = 256;
   private static final int MAX_DIGITS = 20;
 
-  /** The {@link #bytesLeft} outside a bytes value. */
+  /** The value of {@link #bytesLeft} outside a bytes value. */
   private static final int NONE = -1;
 
   private static final byte[] NOTHING = {};
 
   private CodedInputStream in = CodedInputStream.newInstance(NOTHING);
 
-  /** The messages whose end has not been reached, the innermost first. */
+  /** The stack of open messages, innermost first. */
   private final ArrayDeque<Level> levels = new ArrayDeque<>();
 
-  /** Bytes that are missing of the bytes value that is being converted. */
+  /** Bytes remaining in the bytes value being converted. */
   private int bytesLeft = NONE;
 
-  /** Whether bytes values are only counted, in {@link #skippedText}. */
+  /** Whether bytes values are counted in {@link #skippedText} instead of being converted. */
   private boolean measuring;
 
   private long skippedText;
@@ -62,16 +66,16 @@ final class JsonEncoder {
   private int used;
   private final byte[] digits = new byte[MAX_DIGITS];
 
-  /** A message whose end has not been reached. */
+  /** A message that is still open. */
   private static final class Level {
     private final MessageType type;
 
-    /** What limited the input before this message did. */
+    /** The input limit to restore at the end of this message. */
     private final int outerLimit;
 
     private boolean empty = true;
 
-    /** Number of the repeated field whose list is open, or 0. */
+    /** The number of the repeated field whose JSON array is open, or 0. */
     private int openList;
 
     Level(MessageType type, int outerLimit) {
@@ -84,7 +88,7 @@ final class JsonEncoder {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Returns the length of a message's text, without holding that text in memory. */
+  /** Returns the length of a message's JSON text without keeping that text in memory. */
   static long measure(MessageType type, WireBuffer message) {
     JsonEncoder encoder = new JsonEncoder();
     encoder.measuring = true;
@@ -97,9 +101,9 @@ final class JsonEncoder {
   }
 
   /**
-   * Starts a message. The one before must be complete.
+   * Starts a message. The previous one must be complete.
    *
-   * @param prefix text before the message
+   * @param prefix the text to write before the message
    */
   void begin(MessageType type, WireBuffer message, byte[] prefix) {
     List<ByteBuffer> parts = message.chunks();
@@ -113,10 +117,10 @@ final class JsonEncoder {
   }
 
   /**
-   * Converts the message, or a part of it.
+   * Converts all or part of the message.
    *
-   * @param pieceBytes text after which to stop, so that {@link #take} can remove it; a little more
-   *     may be written
+   * @param pieceBytes the output size at which to pause so that {@link #take} can remove it; may be
+   *     slightly exceeded
    * @return whether the message is complete
    */
   boolean encode(int pieceBytes) {
@@ -142,15 +146,15 @@ final class JsonEncoder {
     return text;
   }
 
-  /** Adds text as it is. */
+  /** Appends text verbatim. */
   void put(byte[] text) {
     put(text, 0, text.length);
   }
 
   /**
-   * Converts the next field, or the beginning of a long one, or the end of a message.
+   * Converts the next field, the beginning of a long field, or the end of a message.
    *
-   * @return false when the outermost message has ended
+   * @return false once the outermost message has ended
    */
   private boolean encodeField() throws IOException {
     Level level = levels.getFirst();
@@ -297,7 +301,7 @@ final class JsonEncoder {
     if (value < 0) {
       put('-');
     }
-    // The lowest long is its own negative, which is right as an unsigned number.
+    // Long.MIN_VALUE negates to itself, which is correct when read as unsigned.
     putUnsigned(value < 0 ? -value : value);
   }
 

@@ -5,12 +5,12 @@ import io.mooring.api.error.WireError;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 
-/** Shows errors over HTTP as etcd's gateway does. */
+/** Formats errors for HTTP as etcd's gateway does. */
 public final class JsonErrors {
 
   private JsonErrors() {}
 
-  /** Returns the HTTP status for a code. */
+  /** Returns the HTTP status for a gRPC status code. */
   public static int httpStatus(Code code) {
     return switch (code) {
       case CANCELLED -> 499;
@@ -27,12 +27,12 @@ public final class JsonErrors {
     };
   }
 
-  /** Returns an error in place of a unary reply. */
+  /** Returns the error body for a unary call. */
   public static Buffer ofUnary(WireError error) {
     return status(error).toBuffer();
   }
 
-  /** Returns an error as a line in a stream of replies. */
+  /** Returns an error as one line of a response stream. */
   static Buffer ofStream(WireError error) {
     return new JsonObject().put("error", status(error)).toBuffer().appendByte((byte) '\n');
   }

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves etcd's API as JSON below {@code /v3/}, like etcd's own gateway. Calls take the same way as
- * those of gRPC clients, in the same process. One for each client loop.
+ * Serves etcd's API as JSON under {@code /v3/}, like etcd's own gateway. Calls follow the same
+ * in-process path as gRPC calls. Each client event loop has its own instance.
  */
 public final class JsonGateway {
 
@@ -57,10 +57,10 @@ public final class JsonGateway {
   private final BooleanSupplier authEnabled;
 
   /**
-   * Creates the gateway of a loop.
+   * Creates the gateway for one event loop.
    *
-   * @param memory counts the requests of all loops
-   * @param authEnabled whether calls need a user now; must not block
+   * @param memory accounts for requests on all event loops
+   * @param authEnabled whether authentication is currently enabled; must not block
    */
   public JsonGateway(CallDispatcher calls, MemoryAccount memory, BooleanSupplier authEnabled) {
 
@@ -69,7 +69,9 @@ public final class JsonGateway {
     this.authEnabled = authEnabled;
   }
 
-  /** Adds the gateway's paths. Like etcd, it takes them as they are sent, without normalizing. */
+  /**
+   * Registers the gateway's routes. As in etcd, paths are matched as sent, without normalization.
+   */
   public void addTo(Router router) {
     for (String prefix : List.of(PREFIX, OLD_PREFIX)) {
       router
@@ -83,7 +85,7 @@ public final class JsonGateway {
     HttpServerRequest request = context.request();
     String path = request.path();
     if (!path.startsWith(prefix)) {
-      context.next(); // the route also matches the prefix without its last slash
+      context.next(); // The route also matches the prefix without its trailing slash.
       return;
     }
     Route route =
@@ -146,8 +148,9 @@ public final class JsonGateway {
   }
 
   /**
-   * Whether a client without a token may expect to be the user of its certificate, as in a call by
-   * gRPC. It has no user here, and an error that says so helps more than a denied permission.
+   * Returns whether a client without a token probably expects its certificate to authenticate it,
+   * as it would over gRPC. The gateway ignores the certificate's name, and saying so is more
+   * helpful than "permission denied".
    */
   private boolean reliesOnCertificate(HttpServerRequest request, Route route) {
     return CertificateUser.of(request.connection()) != null
@@ -159,7 +162,7 @@ public final class JsonGateway {
     new HttpChannel(request).refuse(status, error, JsonErrors.ofUnary(error));
   }
 
-  /** Returns the length of the body if the client announces it, otherwise 0. */
+  /** Returns the declared body length, or 0 if there is none. */
   private static long bodyBytes(HttpServerRequest request) {
     String length = request.getHeader(HttpHeaders.CONTENT_LENGTH);
     return length == null ? 0 : Long.parseLong(length);
@@ -182,9 +185,9 @@ public final class JsonGateway {
   }
 
   /**
-   * Returns the value of a metadata key. It has a header of its own, or one with a prefix. Scripts
-   * in browsers cannot set headers for a WebSocket, so they send the token as a subprotocol: {@code
-   * Sec-WebSocket-Protocol: Bearer, <token>}.
+   * Returns the value of a metadata key, from either its dedicated header or a {@code
+   * Grpc-Metadata-} header. Browser scripts cannot set headers on a WebSocket, so they send the
+   * token as a subprotocol: {@code Sec-WebSocket-Protocol: Bearer, <token>}.
    */
   private static @Nullable String metadata(
       HttpServerRequest request, String key, boolean webSocket) {

@@ -8,19 +8,22 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the objects in JSON text that arrives piece by piece. It only counts brackets; {@link
- * JsonDecoder} checks everything else. An object that is too long or too deep is refused as soon as
- * that is known, so it never takes more memory than the limit.
+ * Splits incrementally arriving JSON text into top-level objects. It only counts brackets; {@link
+ * JsonDecoder} validates everything else. An object that is too long or too deeply nested is
+ * rejected as soon as that is detected, so it never uses more memory than the limit.
  */
 final class JsonSplitter {
 
-  /** The deepest nesting of objects and lists. A transaction in a transaction adds three levels. */
+  /** The maximum nesting depth of objects and arrays. Each nested transaction adds three levels. */
   static final int MAX_DEPTH = 100;
 
   private final int maxBytes;
   private byte[] text = new byte[0];
 
-  /** Where the present object begins, up to where it was read, and where the text ends. */
+  /**
+   * Offsets into {@link #text}: the start of the current object, the scan position, and the end of
+   * the data.
+   */
   private int start;
 
   private int at;
@@ -33,13 +36,13 @@ final class JsonSplitter {
   /**
    * Creates a splitter.
    *
-   * @param maxBytes the longest object
+   * @param maxBytes the maximum size of one object
    */
   JsonSplitter(int maxBytes) {
     this.maxBytes = maxBytes;
   }
 
-  /** Appends text. Objects that {@link #next} has returned are no longer valid. */
+  /** Appends text, which invalidates the buffers that {@link #next} has returned. */
   void add(Buffer more) {
     int kept = end - start;
     int needed = kept + more.length();
@@ -57,9 +60,9 @@ final class JsonSplitter {
   }
 
   /**
-   * Returns the next object, or null if its end has not arrived.
+   * Returns the next object, or null if it is not complete yet.
    *
-   * @throws io.mooring.api.error.EtcdException if there can be no valid object
+   * @throws io.mooring.api.error.EtcdException if the text cannot be a valid object
    */
   @Nullable ByteBuffer next() {
     while (at < end) {
@@ -98,12 +101,12 @@ final class JsonSplitter {
     return null;
   }
 
-  /** Returns the heap that the text takes. */
+  /** Returns the heap used by the text buffer. */
   int capacity() {
     return text.length;
   }
 
-  /** Frees the text if all of it was returned. */
+  /** Frees the buffer if all of its text has been consumed. */
   void trim() {
     if (start == end) {
       clear();
@@ -118,12 +121,12 @@ final class JsonSplitter {
     end = 0;
   }
 
-  /** Whether an object has begun whose end has not arrived. */
+  /** Returns whether an object has begun but is not complete yet. */
   boolean incomplete() {
     return depth > 0;
   }
 
-  /** Returns the error for an object above the limit. */
+  /** Returns the error for an object that exceeds the size limit. */
   static WireError tooLong(int maxBytes) {
     return new TransportError(
         Code.RESOURCE_EXHAUSTED, "mooring: the request is longer than " + maxBytes + " bytes");

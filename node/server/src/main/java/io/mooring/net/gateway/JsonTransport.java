@@ -29,40 +29,43 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries a call as JSON. The text of the client becomes request messages, and replies become text:
+ * Carries a call as JSON, converting the client's text to request messages, and responses to text:
  *
  * <pre>
  *   unary    {"header":{…},…}                    error    {"code":3,"message":"…"}
  *   stream   {"result":{"header":{…},…}} \n …    error    {"error":{"code":3,"message":"…"}} \n
  * </pre>
  *
- * <p>Replies wait here in their encoded form. They are converted piece by piece and only while the
- * client reads, so a large reply neither occupies the loop nor takes more memory than over gRPC.
+ * <p>Responses are queued as encoded protobuf. They are converted incrementally, and only while the
+ * client is reading, so a large response neither monopolizes the event loop nor uses more memory
+ * than over gRPC.
  *
- * <p>Confined to the client loop.
+ * <p>Confined to the client event loop.
  */
 final class JsonTransport implements CallTransport {
 
-  /** Text that is produced before the connection is asked again whether it takes more. */
+  /** How much text to produce before checking again whether the connection is writable. */
   private static final int PIECE_BYTES = 64 << 10;
 
   /**
-   * The HTTP status for requests above the limit. Clients take 429, which etcd sends, for an
-   * invitation to send the same request again later.
+   * The HTTP status for oversized requests. etcd sends 429, which clients interpret as an
+   * invitation to retry the same request later.
    */
   static final int TOO_LARGE = 413;
 
-  /** Text up to this size counts as a part of its connection. */
+  /**
+   * Text up to this size is covered by the connection's own memory, and is not counted separately.
+   */
   private static final int FREE_TEXT_BYTES = 4 << 10;
 
-  /** A request is held as text, and as a message. */
+  /** A request is in memory twice: as text and as a message. */
   private static final int COPIES = 2;
 
   private static final byte[] RESULT = "{\"result\":".getBytes(US_ASCII);
   private static final byte[] RESULT_END = "}\n".getBytes(US_ASCII);
   private static final byte[] NOTHING = {};
 
-  /** A reply that has not been converted completely. */
+  /** A response that is not fully converted yet. */
   private record Reply(WireBuffer message, Promise<Void> written) {}
 
   private final Route route;
@@ -78,7 +81,7 @@ final class JsonTransport implements CallTransport {
   private final SlowReaders slowClients;
   private long heldBytes;
 
-  /** Not null while text that counts waits for its end. */
+  /** Non-null while an incomplete request is counted against the memory account. */
   private SlowReaders.@Nullable Reader sender;
 
   private long bytesSinceProgress;
@@ -92,22 +95,22 @@ final class JsonTransport implements CallTransport {
   private Runnable onProgress = () -> {};
   private boolean writing;
 
-  /** Whether the first of the {@link #replies} is converted in part. */
+  /** Whether the head of {@link #replies} is partly converted. */
   private boolean inReply;
 
-  /** Whether the client has got any text. */
+  /** Whether any text has been written to the client. */
   private boolean begun;
 
-  /** Whether the call has ended, so that the exchange ends after the last reply. */
+  /** Whether the call has ended, so that the exchange must close after the last response. */
   private boolean ending;
 
   private @Nullable WireError error;
   private boolean ended;
 
-  /** Whether the call ends because of the text that the client sent. */
+  /** Whether the call is ending because the client's text was rejected. */
   private boolean refused;
 
-  /** Creates the transport of a new call, and the call. */
+  /** Creates the transport and its call. */
   JsonTransport(
       CallDispatcher calls,
       MemoryAccount memory,
@@ -125,13 +128,13 @@ final class JsonTransport implements CallTransport {
     this.maxMessageBytes = calls.maxMessageBytes();
     this.input = new JsonSplitter(maxTextBytes(calls));
     this.severalRequests = route.method().kind() == GrpcMethod.Kind.BIDI_STREAM;
-    // Only a token proves a user here, never the name in a certificate: a proxy's certificate would
-    // give its name to all its clients.
+    // Only a token authenticates a user here, never the name in a certificate: all clients behind a
+    // proxy would otherwise get the proxy's identity.
     this.call =
         calls.create(route.method(), metadata, Credentials.of(metadata.token(), null), this);
   }
 
-  /** Returns the longest text of a message. Base64 takes a third more than the bytes. */
+  /** Returns the maximum JSON size of a message, allowing for Base64's one-third overhead. */
   static int maxTextBytes(CallDispatcher calls) {
     return Math.toIntExact(Math.min(Integer.MAX_VALUE, 2L * calls.maxMessageBytes()));
   }
@@ -146,15 +149,14 @@ final class JsonTransport implements CallTransport {
     return ClientAddress.of(client);
   }
 
-  /** Starts the call. */
   void start() {
     channel.open(this);
     call.start();
   }
 
-  /** Takes text from the client. */
+  /** Handles text received from the client. */
   void received(Buffer text) {
-    // What follows the request of a unary call is ignored, as in etcd.
+    // As in etcd, anything after a unary call's request is ignored.
     if (!requestTaken && !call.isClosed()) {
       input.add(text);
       if (countInput()) {
@@ -167,7 +169,10 @@ final class JsonTransport implements CallTransport {
     }
   }
 
-  /** Adjusts the account to the text; false if that does not fit. A single request always does. */
+  /**
+   * Resizes this call's memory reservation to match the input buffer. Returns false if it does not
+   * fit; it always fits if no other request uses the account.
+   */
   private boolean countInput() {
     long bytes = input.capacity() <= FREE_TEXT_BYTES ? 0 : (long) COPIES * input.capacity();
     if (bytes < heldBytes) {
@@ -181,7 +186,9 @@ final class JsonTransport implements CallTransport {
     return true;
   }
 
-  /** A client that stalls within a request holds memory like one that does not read. */
+  /**
+   * Monitors a client that stalls mid-request, because it ties up memory just like a slow reader.
+   */
   private void watchSender(int receivedBytes) {
     bytesSinceProgress += receivedBytes;
     boolean waits = heldBytes > 0 && !requestTaken;
@@ -195,10 +202,10 @@ final class JsonTransport implements CallTransport {
     }
   }
 
-  /** Passes on the requests that have arrived, until the call wants no more for now. */
+  /** Delivers the buffered requests until the call pauses or accepts no more. */
   private void deliver() {
     if (delivering) {
-      return; // The service resumes the requests while it handles one.
+      return; // Reentrant call: the service resumed requests while handling one.
     }
     delivering = true;
     try {
@@ -253,7 +260,7 @@ final class JsonTransport implements CallTransport {
     call.clientLeft();
   }
 
-  /** Called when the connection takes more text. */
+  /** Called when the connection becomes writable again. */
   void drained() {
     onProgress.run();
     writeReplies();
@@ -266,7 +273,7 @@ final class JsonTransport implements CallTransport {
   public Future<Void> write(WireBuffer message) {
     Promise<Void> written = Promise.promise();
     replies.add(new Reply(message, written));
-    // The reply of a unary call that may wait leaves together with its end.
+    // A unary response is held back, and sent together with the end of the call.
     if (route.method().kind() != GrpcMethod.Kind.UNARY) {
       writeReplies();
     }
@@ -291,7 +298,7 @@ final class JsonTransport implements CallTransport {
 
   private void writeReplies() {
     if (writing) {
-      return; // A write has drained the connection. The loop below goes on by itself.
+      return; // Reentrant call: a write drained the connection. The outer write loop will continue.
     }
     writing = true;
     try {
@@ -330,7 +337,7 @@ final class JsonTransport implements CallTransport {
     return ended ? channel.end(text) : channel.write(text, complete);
   }
 
-  /** Converts the next piece of a reply. Returns whether the reply is complete. */
+  /** Converts the next piece of a response, and returns whether the response is complete. */
   private boolean convert(WireBuffer message) {
     boolean stream = route.method().kind() != GrpcMethod.Kind.UNARY;
     if (!inReply) {
@@ -366,7 +373,8 @@ final class JsonTransport implements CallTransport {
 
   private int httpStatus(WireError reason) {
     if (reason.equals(WatchService.TOO_MANY_WATCHERS)) {
-      return JsonErrors.httpStatus(Code.RESOURCE_EXHAUSTED); // its code is meant for gRPC's clients
+      return JsonErrors.httpStatus(
+          Code.RESOURCE_EXHAUSTED); // Its status code is chosen for gRPC clients.
     }
     Code code = reason.code();
     return refused && code == Code.RESOURCE_EXHAUSTED ? TOO_LARGE : JsonErrors.httpStatus(code);
@@ -378,7 +386,10 @@ final class JsonTransport implements CallTransport {
     channel.reset();
   }
 
-  /** The rest of the request must be read, or its connection could carry no other one. */
+  /**
+   * Resumes reading, because the connection cannot be reused until the rest of the request is
+   * consumed.
+   */
   @Override
   public void closed() {
     input.clear();

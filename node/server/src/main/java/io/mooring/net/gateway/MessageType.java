@@ -9,12 +9,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the conversion between protobuf and JSON must know of one type of message. It is built once
- * from the descriptor, so that the conversion itself searches nothing by name.
+ * The information needed to convert one message type between protobuf and JSON. It is built once
+ * from the descriptor, so that conversion needs no descriptor lookups by name.
  */
 final class MessageType {
 
-  /** Fields are remembered in the bits of a long while a message is read. */
+  /** The decoder tracks the fields that it has seen in the bits of a long. */
   private static final int MAX_FIELDS = 64;
 
   private final Descriptor descriptor;
@@ -22,10 +22,10 @@ final class MessageType {
   private final Map<String, Field> byName = new HashMap<>();
 
   /**
-   * A field of the type. Descriptors compute some of this anew each time.
+   * A field of the message type. Caches properties that descriptors recompute on every call.
    *
-   * @param key the name as etcd writes it in replies, in quotes and with a colon
-   * @param message the type of a message field; null for others
+   * @param key the name as etcd writes it in responses, quoted and followed by a colon
+   * @param message the type of a message field; null for other fields
    */
   record Field(
       FieldDescriptor descriptor,
@@ -34,7 +34,7 @@ final class MessageType {
       byte[] key,
       @Nullable MessageType message) {
 
-    /** The type of a message field. */
+    /** Returns the type of a message field. */
     MessageType nested() {
       return Check.present(message, "a field that is no message");
     }
@@ -48,10 +48,10 @@ final class MessageType {
   }
 
   /**
-   * Returns a type.
+   * Returns the type for a descriptor.
    *
-   * @param known types that exist already; new ones are added. Types may contain each other, as
-   *     transactions do
+   * @param known the types built so far, to which new ones are added. Types may be recursive, as
+   *     transactions are
    */
   static MessageType of(Descriptor descriptor, Map<Descriptor, MessageType> known) {
     MessageType type = known.get(descriptor);
@@ -86,12 +86,12 @@ final class MessageType {
     return descriptor;
   }
 
-  /** Returns the field with a number, or null. */
+  /** Returns the field with the given number, or null. */
   @Nullable Field field(int number) {
     return number < byNumber.length ? byNumber[number] : null;
   }
 
-  /** Returns the field with a name as in the proto file, or in lower camel case; or null. */
+  /** Returns the field with the given proto name or lower camel case name, or null. */
   @Nullable Field field(String name) {
     return byName.get(name);
   }

@@ -6,25 +6,25 @@ import io.vertx.core.buffer.Buffer;
 import java.util.function.LongSupplier;
 
 /**
- * The connection that carries the text of one call: an HTTP exchange or a WebSocket. Confined to
- * the client loop.
+ * The connection that carries one call's JSON text: an HTTP exchange or a WebSocket. Confined to
+ * the client event loop.
  */
 interface TextChannel {
 
-  /** Begins to report to the call what the client sends and does. */
+  /** Starts reporting the client's data and connection events to the call. */
   void open(JsonTransport call);
 
   /**
-   * Announces that the next message of a stream is written in several parts.
+   * Announces that the next stream message will be written in several parts.
    *
-   * @param lengthBytes computes the length of all parts together, for a channel that needs it
+   * @param lengthBytes computes the total length of the parts, if the channel needs it
    */
   default void beginLongMessage(LongSupplier lengthBytes) {}
 
   /**
-   * Writes a part of a message.
+   * Writes part of a message.
    *
-   * @param last whether the message ends with this part
+   * @param last whether this is the message's last part
    */
   Future<Void> write(Buffer text, boolean last);
 
@@ -32,27 +32,30 @@ interface TextChannel {
   Future<Void> end(Buffer text);
 
   /**
-   * Ends an exchange in which nothing was written with an error.
+   * Ends the exchange with an error, before anything has been written.
    *
-   * @param httpStatus the status for HTTP
+   * @param httpStatus the HTTP status code
    * @param text the error as JSON
    */
   Future<Void> refuse(int httpStatus, WireError error, Buffer text);
 
-  /** Ends an exchange that has begun with an error, which would have had this status of HTTP. */
+  /**
+   * Ends the exchange with an error, after something has been written. {@code httpStatus} is the
+   * status that the error would otherwise have had.
+   */
   default Future<Void> fail(int httpStatus, Buffer text) {
     return end(text);
   }
 
-  /** Ends the exchange at once, in the middle of what was written. */
+  /** Aborts the exchange immediately, even mid-message. */
   void reset();
 
-  /** Whether the client reads more slowly than text is written. */
+  /** Returns whether the write queue is full because the client reads too slowly. */
   boolean full();
 
   /** Stops reading. */
   void pause();
 
-  /** Continues to read. */
+  /** Resumes reading. */
   void resume();
 }

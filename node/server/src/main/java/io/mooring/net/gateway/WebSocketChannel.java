@@ -10,14 +10,14 @@ import io.vertx.core.http.WebSocketFrame;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Carries a call over a WebSocket, which browsers need for streams in both directions. Each request
- * and each reply is one text message.
+ * Carries a call over a WebSocket, which browsers need for bidirectional streams. Each request and
+ * each response is one text message.
  */
 final class WebSocketChannel implements TextChannel {
 
   private final ServerWebSocket socket;
 
-  /** Whether a part of a message has been written, but not its end. */
+  /** Whether a message is partly written. */
   private boolean inMessage;
 
   WebSocketChannel(ServerWebSocket socket) {
@@ -39,8 +39,8 @@ final class WebSocketChannel implements TextChannel {
       return socket.writeFinalTextFrame(part.toString(StandardCharsets.UTF_8));
     }
     if (!inMessage) {
-      // Only the first frame says that this is text. It may be empty, and must not end within a
-      // character.
+      // Only the first frame marks the message as text. It must not end in the middle of a
+      // character, so send it empty.
       socket.writeFrame(WebSocketFrame.textFrame("", false));
     }
     inMessage = !last;

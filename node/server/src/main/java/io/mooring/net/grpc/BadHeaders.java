@@ -5,9 +5,10 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 
 /**
- * Why the headers of a request do not make a gRPC call, with the statuses and texts of grpc-go.
+ * The reason that a request's headers do not form a valid gRPC call, with grpc-go's statuses and
+ * messages.
  *
- * @param httpStatus 200 where the request is valid gRPC, and only asks for something unknown
+ * @param httpStatus 200 if the request is valid gRPC but asks for something unknown
  */
 record BadHeaders(int httpStatus, WireError error) {
 
@@ -44,7 +45,7 @@ record BadHeaders(int httpStatus, WireError error) {
         "grpc: Decompressor is not installed for grpc-encoding " + quote(encoding));
   }
 
-  /** Describes a path without a route, which may be an RPC that is not available yet. */
+  /** Describes a path that has no route, including a known RPC that is not available yet. */
   static BadHeaders path(String path) {
     GrpcMethod known = EtcdApi.byPath(path);
     if (known != null) {

@@ -18,9 +18,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the calls of one client loop, for gRPC and for the JSON gateway alike: checks their
- * metadata, passes them to the service methods of {@link GrpcRoutes}, and ends them when the member
- * stops. Confined to the loop.
+ * Creates the calls of one client event loop, for both gRPC and the JSON gateway. It checks their
+ * metadata, routes them to the service methods in {@link GrpcRoutes}, and ends them at shutdown.
+ * Confined to that event loop.
  */
 public final class CallDispatcher {
 
@@ -33,10 +33,10 @@ public final class CallDispatcher {
   private final SlowReaders slowReaders;
   private final Deadlines deadlines;
 
-  /** Open calls that only their clients end, such as watches. */
+  /** Open calls that run until the client ends them, such as watches. */
   private final Set<Call<?>> endlessCalls = new HashSet<>();
 
-  /** Open calls that end by themselves. */
+  /** The number of open calls that complete on their own. */
   private int finiteCallCount;
 
   private final List<Runnable> drainListeners = new ArrayList<>();
@@ -59,12 +59,11 @@ public final class CallDispatcher {
     this.deadlines = new Deadlines(loop);
   }
 
-  /** Whether an RPC is served. */
   public boolean serves(GrpcMethod method) {
     return routes.byPath().containsKey(method.path());
   }
 
-  /** Returns the error for an RPC of the API that is not served. */
+  /** Returns the error for an RPC that is part of the API but is not served. */
   public static WireError notServed(GrpcMethod method) {
     String service = method.service().substring(method.service().lastIndexOf('.') + 1);
     return new TransportError(
@@ -72,11 +71,10 @@ public final class CallDispatcher {
   }
 
   /**
-   * Creates a call. The transport then prepares to report requests, and starts the call with {@link
-   * Call#start}.
+   * Creates a call. The transport then sets up request delivery and calls {@link Call#start}.
    *
    * @param method an RPC that is {@linkplain #serves served}
-   * @param credentials what the client proves its user with
+   * @param credentials the client's credentials
    */
   public Call<?> create(
       GrpcMethod method, CallMetadata metadata, Credentials credentials, CallTransport transport) {
@@ -97,17 +95,19 @@ public final class CallDispatcher {
         : new StreamCall<>(this, route, transport, context, refusal);
   }
 
-  /** Returns why a call is refused for its metadata, or null. */
+  /** Returns the error with which to reject a call because of its metadata, or null. */
   private static @Nullable WireError refusal(CallMetadata metadata) {
     if (metadata.timeoutNs() == 0) {
-      return EtcdError.DEADLINE_EXCEEDED; // its timer would come after the request was carried out
+      return EtcdError
+          .DEADLINE_EXCEEDED; // The timer would fire only after the request had been executed.
     }
     return metadata.clientVersionValid() ? null : EtcdError.INVALID_CLIENT_VERSION;
   }
 
   /**
-   * Lets the calls that end by themselves finish, because a client cannot know whether an
-   * interrupted write was applied, and then ends the endless ones. Called on the loop at shutdown.
+   * Waits for the finite calls to complete, then ends the endless ones. Finite calls are not
+   * interrupted, because a client could not tell whether its write was applied. Called on the event
+   * loop at shutdown.
    */
   void drain() {
     draining = true;
@@ -115,7 +115,10 @@ public final class CallDispatcher {
     endStreamsIfDrained();
   }
 
-  /** Runs a listener when the member stops, for streams that are no calls; at once if it has. */
+  /**
+   * Runs a listener at shutdown, or immediately if shutdown has begun. For streams that are not
+   * {@link Call}s.
+   */
   public void whenDraining(Runnable listener) {
     drainListeners.add(listener);
     if (draining) {
@@ -147,12 +150,15 @@ public final class CallDispatcher {
     }
   }
 
-  /** The largest request message in bytes, after decompression. */
+  /** Returns the maximum size of a request message in bytes, after decompression. */
   public int maxMessageBytes() {
     return maxMessageBytes;
   }
 
-  /** Closes the clients of this loop that hold memory and make no progress. */
+  /**
+   * Returns the monitor that disconnects this event loop's clients if they use memory without
+   * making progress.
+   */
   public SlowReaders slowReaders() {
     return slowReaders;
   }

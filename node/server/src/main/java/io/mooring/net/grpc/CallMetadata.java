@@ -8,14 +8,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata of a call that concern the server. Anything else that a client sends, such as the
- * name of a user, has no effect.
+ * The call metadata that the server uses. Anything else that a client sends, such as a user name,
+ * has no effect.
  *
- * @param token the auth token without {@code Bearer }, or null
+ * @param token the auth token without the {@code Bearer } prefix, or null
  * @param requireLeader whether the call must fail while no leader is known
- * @param clientVersion as sent, or null
- * @param clientVersionValid whether the version is UTF-8
- * @param timeoutNs how long the client waits; negative if it has not said so validly
+ * @param clientVersion the version as sent, or null
+ * @param clientVersionValid whether the version is valid UTF-8
+ * @param timeoutNs how long the client will wait; negative if the timeout is missing or malformed
  */
 public record CallMetadata(
     @Nullable String token,
@@ -24,7 +24,7 @@ public record CallMetadata(
     boolean clientVersionValid,
     long timeoutNs) {
 
-  /** The {@link #timeoutNs} of a client that waits for any time. */
+  /** The {@link #timeoutNs} of a client that waits indefinitely. */
   public static final long NO_TIMEOUT = -1;
 
   /** The {@link #timeoutNs} of a {@code grpc-timeout} that cannot be parsed. */
@@ -41,7 +41,7 @@ public record CallMetadata(
   private static final String BASIC = "Basic ";
   static final int MAX_TIMEOUT_DIGITS = 8;
 
-  /** Leaves out the token, with which anyone could act as its user. */
+  /** Omits the token, which would let anyone impersonate its user. */
   @Override
   public String toString() {
     return "CallMetadata["
@@ -54,12 +54,12 @@ public record CallMetadata(
   /**
    * Reads the metadata.
    *
-   * @param values returns the value of a lower-case key, or null
+   * @param values returns the value for a lowercase key, or null
    */
   public static CallMetadata of(Function<CharSequence, @Nullable String> values) {
     String token = values.apply(TOKEN);
     if (token == null) {
-      // Basic credentials are those of a proxy, which has passed them on.
+      // Ignore Basic credentials: they were meant for a proxy, which forwarded them.
       String authorization = values.apply(AUTHORIZATION);
       token = authorization == null || isBasic(authorization) ? null : authorization;
     }
@@ -95,7 +95,7 @@ public record CallMetadata(
       }
       value = value * 10 + (c - '0');
     }
-    // 10^8 hours would overflow, and are as good as no timeout.
+    // 10^8 hours would overflow, and is effectively no timeout.
     return switch (header.charAt(header.length() - 1)) {
       case 'n' -> value;
       case 'u' -> value * 1_000L;
@@ -107,7 +107,7 @@ public record CallMetadata(
     };
   }
 
-  /** The value of a header has one char for each byte. */
+  /** Expects a header value with one char per byte. */
   private static boolean isUtf8(String text) {
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) > 0x7f) {

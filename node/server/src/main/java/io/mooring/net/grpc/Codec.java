@@ -8,15 +8,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.zip.GZIPInputStream;
 
-/** The framing and the compression of gRPC's messages. */
+/** gRPC message framing and compression. */
 final class Codec {
 
-  /** The prefix that gRPC puts before each message: a flag and the length. */
+  /** The size of gRPC's message prefix: a compression flag and the length. */
   static final int FRAME_HEADER_BYTES = 5;
 
   private Codec() {}
 
-  /** Decompresses a gzip message, and refuses one that is larger than the limit. */
+  /** Decompresses a gzip message, and rejects it if it exceeds {@code maxBytes}. */
   static byte[] gunzip(byte[] compressed, int maxBytes) {
     try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
       byte[] all = in.readNBytes(maxBytes + 1);

@@ -7,9 +7,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deadlines of the calls of one client loop. Most clients give each call some seconds, and the
- * call ends within milliseconds. A timer would cost as much as the rest of such a call, so a call
- * gets one only if it is still open at the next check. Confined to the loop.
+ * Tracks call deadlines on one client event loop. Most clients allow several seconds for a call
+ * that completes within milliseconds. A timer would cost as much as the rest of such a call, so a
+ * call gets one only if it is still open at the next check. Confined to that event loop.
  */
 final class Deadlines {
   static final long CHECK_NS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -22,9 +22,9 @@ final class Deadlines {
   }
 
   /**
-   * Runs an action at a deadline, unless the result is canceled before.
+   * Runs an action at a deadline, unless the returned timer is canceled first.
    *
-   * @param deadlineNs by the clock of the loop
+   * @param deadlineNs the deadline on the event loop's clock
    */
   Loop.Timer at(long deadlineNs, Runnable action) {
     Deadline deadline = new Deadline(deadlineNs, action);

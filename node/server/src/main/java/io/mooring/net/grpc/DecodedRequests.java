@@ -10,14 +10,17 @@ import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Holder;
 
 /**
- * Decides whether a member has the memory to decode a request of etcd's API. That comes before the
- * login is checked, since etcd's errors for an invalid request do.
+ * Limits the memory used by decoded etcd API requests. The limit is applied before authentication,
+ * because etcd also reports invalid requests before it checks credentials.
  *
- * <p>One for all client loops of a member. Any thread.
+ * <p>Shared by all of a member's client event loops. Thread-safe.
  */
 public final class DecodedRequests {
 
-  /** Unlike etcd's own error of this text it has a code, and so the HTTP status 429. */
+  /**
+   * Unlike etcd's own error with this text, this one has a status code, and therefore maps to HTTP
+   * 429.
+   */
   public static final WireError NO_MEMORY =
       new TransportError(Code.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS.text());
 
@@ -26,24 +29,32 @@ public final class DecodedRequests {
           Code.INVALID_ARGUMENT,
           "mooring: the decoded request is too large for this member's heap; split it");
 
-  /** A request up to this size counts as a part of its call. */
+  /**
+   * A request up to this size is covered by its call's own memory, and is not counted separately.
+   */
   private static final int FREE_BYTES = 4 << 10;
 
-  /** A smaller transaction is left to its service, which finds its errors in etcd's order. */
+  /**
+   * Smaller transactions are left for the service to validate, which reports errors in etcd's
+   * order.
+   */
   private static final int LARGE_TXN_BYTES = 1 << 20;
 
   private static final int TXN_LISTS = 3;
 
-  /** Calls that may wait for ever, as for a lock, leave the rest to those that end. */
+  /**
+   * The share available to calls that may wait indefinitely, such as for a lock. The rest is
+   * reserved for finite calls.
+   */
   private static final double STREAMS_FRACTION = 0.5;
 
   private final int maxTxnOps;
   private final MemoryAccount memory;
 
   /**
-   * Creates the limit.
+   * Creates the limiter.
    *
-   * @param maxTxnOps the operations in each list of a transaction
+   * @param maxTxnOps the maximum number of operations in each list of a transaction
    */
   public DecodedRequests(int maxTxnOps, MemoryAccount memory) {
     this.maxTxnOps = maxTxnOps;
@@ -51,10 +62,10 @@ public final class DecodedRequests {
   }
 
   /**
-   * Counts a request that is about to be decoded.
+   * Acquires memory for a request that is about to be decoded.
    *
-   * @param encodedBytes the size of the message; 0 if its transport counts that
-   * @return what to {@link #release} when the request is no longer needed
+   * @param encodedBytes the encoded size, or 0 if the transport already accounts for it
+   * @return the amount to {@link #release} once the request is no longer needed
    * @throws EtcdException if the request must not be decoded
    */
   long acquire(RequestType.Size size, int encodedBytes, boolean ofStream, Holder client) {

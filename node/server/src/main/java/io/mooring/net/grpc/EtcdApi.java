@@ -13,12 +13,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Lists every RPC of the client API, as its proto files declare them, served or not. */
+/** Lists every RPC that the client API's proto files declare, whether or not it is served. */
 public final class EtcdApi {
 
   private static final Map<String, MethodDescriptor> DESCRIPTORS = readDescriptors();
 
-  /** All RPCs in the order of the proto files. */
+  /** All RPCs, in declaration order. */
   public static final List<GrpcMethod> METHODS =
       DESCRIPTORS.values().stream().map(EtcdApi::methodOf).toList();
 
@@ -31,12 +31,12 @@ public final class EtcdApi {
     return BY_PATH.get(path);
   }
 
-  /** Whether the API has a service of this name. */
+  /** Returns whether the API has a service with this name. */
   public static boolean hasService(String service) {
     return METHODS.stream().anyMatch(method -> method.service().equals(service));
   }
 
-  /** Returns the descriptor of an RPC, with the types of its messages. */
+  /** Returns an RPC's descriptor, which includes its message types. */
   public static MethodDescriptor descriptor(GrpcMethod method) {
     return Check.present(DESCRIPTORS.get(method.path()), "the API has no such RPC");
   }

@@ -1,11 +1,12 @@
 /**
- * The gRPC side of the client protocol: routes, message encoding, streams with back-pressure, and
+ * The gRPC layer of the client protocol: routing, message encoding, streams with backpressure, and
  * the mapping of errors to statuses.
  *
- * <p>{@link io.mooring.net.grpc.GrpcHandler} receives a request and starts a {@link
- * io.mooring.net.grpc.Call}, which runs on its client loop until its trailers are sent. The JSON
- * gateway starts the same calls with a {@link io.mooring.net.grpc.CallTransport} of its own. This
- * package contains no logic of any service, and a failure in one call never affects another.
+ * <p>Start with {@link io.mooring.net.grpc.GrpcHandler}, which receives a request and starts a
+ * {@link io.mooring.net.grpc.Call}. The call runs on its client event loop until its trailers are
+ * sent. The JSON gateway starts the same calls with its own {@link
+ * io.mooring.net.grpc.CallTransport}. This package contains no service logic, and a failure in one
+ * call never affects another.
  *
  * <p>Internal: not a supported API.
  */
