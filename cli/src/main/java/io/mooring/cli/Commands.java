@@ -25,9 +25,13 @@ import io.mooring.cli.importing.ImportCommand;
 import io.mooring.cli.inspect.HealthCommand;
 import io.mooring.cli.inspect.StatusCommand;
 import io.mooring.cli.keys.DelCommand;
+import io.mooring.cli.keys.ElectCommand;
 import io.mooring.cli.keys.GetCommand;
 import io.mooring.cli.keys.LeaseCommand;
+import io.mooring.cli.keys.LockCommand;
+import io.mooring.cli.keys.LsCommand;
 import io.mooring.cli.keys.PutCommand;
+import io.mooring.cli.keys.TxnCommand;
 import io.mooring.cli.keys.WatchCommand;
 import io.mooring.cli.registry.ControlCommand;
 import io.mooring.cli.registry.DeregisterCommand;
@@ -71,16 +75,22 @@ public final class Commands {
           new Group(
               "Keys",
               new Line(
-                  "Read, write and delete keys",
+                  "Read, write, delete and list keys",
                   GetCommand.class,
                   PutCommand.class,
-                  DelCommand.class),
+                  DelCommand.class,
+                  LsCommand.class),
               new Line("Watch keys for changes", WatchCommand.class),
               new Line(
                   "List the versions of a key; undo changes",
                   HistoryCommand.class,
                   RevertCommand.class),
-              new Line("Grant, renew and revoke leases", LeaseCommand.class)),
+              new Line("Grant, renew and revoke leases", LeaseCommand.class),
+              new Line(
+                  "Run a transaction; hold a lock; elect a leader",
+                  TxnCommand.class,
+                  LockCommand.class,
+                  ElectCommand.class)),
           new Group(
               "Service registry",
               new Line("List services and their instances", ServicesCommand.class),
@@ -147,8 +157,7 @@ public final class Commands {
           "set", "put",
           "delete", "del",
           "rm", "del",
-          "ls", "get --prefix",
-          "list", "get --prefix",
+          "list", "ls",
           "log", "history",
           "undo", "revert",
           "rollback", "revert",

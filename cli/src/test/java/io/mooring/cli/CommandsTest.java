@@ -76,6 +76,14 @@ class CommandsTest {
           history                       | 2 | history requires KEY
           revert a --previous --rev 1   | 2 | requires exactly one of
           revert a --prefix --previous  | 2 | --previous takes one KEY
+          lock                          | 128 | lock requires NAME
+          lock a sh -c true             | 128 | unknown flag -c; if it belongs to COMMAND, put --
+          lock a --ttl 0                | 1 | must be a positive duration
+          lock  true                    | 1 | NAME is empty
+          elect a                       | 128 | either PROPOSAL to campaign or --listen
+          elect -l a b                  | 128 | either PROPOSAL to campaign or --listen
+          txn a                         | 128 | unexpected argument "a"
+          ls a --consistency x          | 1 | must be l or s
           rehearse                      | 1 | rehearse requires DIRECTORY
           get                           | 2 | get requires KEY
           get a --limit=-1              | 1 | limit: "-1": must be a number from 0

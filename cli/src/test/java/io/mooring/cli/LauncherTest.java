@@ -33,7 +33,7 @@ class LauncherTest {
   private static final String JAVA =
       """
       #!/bin/sh
-      case " $* " in *' rehearse '*) ;; *) echo "$$ $*"; exit ;; esac
+      case " $* " in *' rehearse '*) ;; *) umask >"$TEST_HOME/umask"; echo "$$ $*"; exit ;; esac
       echo half >"${1#*=}"
       echo "$PPID $(nice 2>/dev/null || ps -o nice= -p $$)" >>"$TEST_HOME/trainings"
       until [ -s "$TEST_HOME/exit" ]; do sleep 0.02; done
@@ -127,6 +127,15 @@ class LauncherTest {
     assertThat(run("off", "--auto-tls", "--name", "get")).doesNotContain(shortLived);
     assertThat(run("off", "--password", "", "get", "a")).contains(shortLived);
     assertThat(run("off", "--name", "a", "--help")).contains(shortLived);
+  }
+
+  @Test
+  void aCommandUnderALockKeepsTheCallersUmask() throws Exception {
+    String callers = output(new ProcessBuilder("sh", "-c", "umask").start()).strip();
+    run("off", "lock", "a", "true");
+    assertThat(home.resolve("umask")).hasContent(callers);
+    run("off", "--name", "lock");
+    assertThat(home.resolve("umask")).content().endsWith("077\n");
   }
 
   @Test

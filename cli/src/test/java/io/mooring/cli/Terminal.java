@@ -15,6 +15,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /** Runs commands in the process of a test, and keeps what they print. Their exceptions pass. */
@@ -25,7 +26,19 @@ public final class Terminal {
   private byte[] input = new byte[0];
   private Map<String, String> environment = Map.of();
   private Clock clock = Clock.systemUTC();
-  private Invocation.Host host = new Invocation.Host() {};
+  private volatile Consumer<String> signalHandler = signal -> {};
+  private Invocation.Host host =
+      new Invocation.Host() {
+        @Override
+        public void onTerminationSignal(Consumer<String> handler) {
+          signalHandler = handler;
+        }
+      };
+
+  /** Sends a signal such as {@code TERM} to the command that is running on another thread. */
+  public void signal(String name) {
+    signalHandler.accept(name);
+  }
 
   /** Lets the commands see a screen, rather than a pipe. */
   public Terminal interactive() {

@@ -4,6 +4,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Installs handlers for termination signals. */
 public final class Signals {
@@ -16,8 +17,13 @@ public final class Signals {
    * may restart the service. Shutdown hooks run either way.
    */
   public static void exitWithStatusZero() {
+    onTermination(name -> System.exit(0));
+  }
+
+  /** Passes SIGTERM, SIGINT and SIGHUP to a handler as TERM, INT and HUP, instead of exiting. */
+  public static void onTermination(Consumer<String> handler) {
     for (String name : List.of("TERM", "INT", "HUP")) {
-      handle(name, () -> System.exit(0));
+      handle(name, () -> handler.accept(name));
     }
   }
 

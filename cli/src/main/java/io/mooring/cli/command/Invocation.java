@@ -7,6 +7,7 @@ import java.io.PrintStream;
 import java.time.Clock;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * What a command gets from its process. Tests pass their own.
@@ -49,6 +50,9 @@ public record Invocation(
 
     /** Replaces the exit at SIGINT and SIGTERM with an action. */
     default void onStopSignal(Runnable action) {}
+
+    /** Passes SIGINT, SIGTERM and SIGHUP to a handler as INT, TERM and HUP, instead of exiting. */
+    default void onTerminationSignal(Consumer<String> handler) {}
 
     /** Turns off the log. To be called before a library is used. */
     default void silenceLog() {}

@@ -36,7 +36,7 @@ public final class NamespaceOption {
    * Returns keys of the namespace as they are stored, or throws a {@link UsageException}. With this
    * option, no range includes keys of another namespace.
    */
-  KeyRange range(KeyRange given) {
+  public KeyRange range(KeyRange given) {
     if (name == null) {
       return given;
     }

@@ -205,9 +205,14 @@ public final class Parser {
             .toList();
     // A password or a value may itself begin with a dash.
     boolean looksLikeFlag = typed.matches("-\\w|--[a-z-]+");
+    boolean runsCommand =
+        spec.positionalParameters().stream().anyMatch(it -> it.paramLabel().equals("COMMAND"))
+            && spec.commandLine().getCommand() instanceof ClientCommand;
     return "unknown flag "
         + (mayBeSecret && !looksLikeFlag ? Hints.NOT_SHOWN : typed)
-        + Nearest.flagHint(bare(typed), known, "--");
+        + (runsCommand
+            ? "; if it belongs to COMMAND, put -- before COMMAND"
+            : Nearest.flagHint(bare(typed), known, "--"));
   }
 
   /** Returns the words that name a command, such as {@code snapshot save}. */

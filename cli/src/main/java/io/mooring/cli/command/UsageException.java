@@ -5,11 +5,15 @@ import io.mooring.config.ConfigException;
 /** The arguments of a command are wrong. The program prints the message, one line, and exits. */
 public final class UsageException extends RuntimeException {
 
+  /** etcdctl's exit code for a missing or unexpected argument. */
+  public static final int ETCDCTL_BAD_ARGUMENTS = 128;
+
   private static final long serialVersionUID = 1L;
 
   private final int exitCode;
 
-  UsageException(String message, int exitCode) {
+  /** Creates an error with an exit code that is specific to one command. */
+  public UsageException(String message, int exitCode) {
     super(message, null, false, false);
     this.exitCode = exitCode;
   }

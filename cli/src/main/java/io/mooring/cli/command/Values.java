@@ -9,6 +9,9 @@ import java.util.Locale;
 /** Reads the values of options. Each method throws a {@link UsageException} with the name. */
 public final class Values {
 
+  /** The first low surrogate; see {@link #argument}. */
+  private static final int ESCAPE = 0xdc00;
+
   private Values() {}
 
   /** Reads a whole number from {@code min} to {@code max}, both included. */
@@ -69,7 +72,26 @@ public final class Values {
               + " is not valid text in this locale's encoding; put accepts binary values on"
               + " standard input");
     }
+    if (text.chars().allMatch(c -> c < 0x80 || (c >= ESCAPE + 0x80 && c <= ESCAPE + 0xff))) {
+      byte[] bytes = new byte[text.length()];
+      for (int i = 0; i < bytes.length; i++) {
+        bytes[i] = (byte) text.charAt(i);
+      }
+      return Bytes.of(bytes);
+    }
     return Bytes.of(text);
+  }
+
+  /**
+   * Returns an argument that {@link #bytes} converts back to exactly these bytes. Non-ASCII bytes
+   * become unpaired surrogates, which never occur in valid text.
+   */
+  public static String argument(byte[] bytes) {
+    StringBuilder text = new StringBuilder(bytes.length);
+    for (byte value : bytes) {
+      text.append((char) (value >= 0 ? value : ESCAPE + Byte.toUnsignedInt(value)));
+    }
+    return text.toString();
   }
 
   /** Reads the value of a switch in the spellings of Go, as in {@code --skip-hash-check=1}. */

@@ -32,29 +32,44 @@ public final class DelCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    // This is what a script makes of an unset variable.
-    if (keys.isEmptyPrefix()) {
-      throw UsageException.invalid(
-          "del: the prefix is empty; to delete all keys, use '' --from-key instead");
-    }
-    Delete delete = Delete.of(keys.range());
-    DeleteResult result =
-        cluster.client().blocking().execute(previous ? delete.withPrevious() : delete);
-    PrintStream out = invocation.out();
+    DeleteResult result = cluster.client().blocking().execute(request());
     if (json()) {
-      JsonObject object =
-          new JsonObject().put("revision", result.revision()).put("deleted", result.deleted());
-      if (previous) {
-        object.put("previous", result.previous().stream().map(KeyPrinter::json).toList());
-      }
-      out.println(SafeText.json(object));
+      invocation.out().println(SafeText.json(object(result)));
     } else {
-      out.println(result.deleted());
-      result.previous().forEach(old -> KeyPrinter.lines(old, out));
+      print(result, invocation.out());
     }
     if (result.deleted() == 0) {
       keys.suggestPrefix(cluster.client().blocking(), Get::of, invocation);
     }
     return 0;
+  }
+
+  /** Returns this command as a request in a transaction. */
+  TxnOperation<DeleteResult> inTransaction(Invocation invocation) {
+    return new TxnOperation<>(request(), this::object, result -> print(result, invocation.out()));
+  }
+
+  private Delete request() {
+    // An unset shell variable produces an empty prefix.
+    if (keys.isEmptyPrefix()) {
+      throw UsageException.invalid(
+          "del: the prefix is empty; to delete all keys, use '' --from-key instead");
+    }
+    Delete delete = Delete.of(keys.range());
+    return previous ? delete.withPrevious() : delete;
+  }
+
+  private JsonObject object(DeleteResult result) {
+    JsonObject object =
+        new JsonObject().put("revision", result.revision()).put("deleted", result.deleted());
+    if (previous) {
+      object.put("previous", result.previous().stream().map(KeyPrinter::json).toList());
+    }
+    return object;
+  }
+
+  private static void print(DeleteResult result, PrintStream out) {
+    out.println(result.deleted());
+    result.previous().forEach(old -> KeyPrinter.lines(old, out));
   }
 }

@@ -9,6 +9,7 @@ import io.mooring.cli.command.UsageException;
 import io.mooring.cli.command.Values;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Get;
+import io.mooring.client.GetResult;
 import io.mooring.client.KeyRange;
 import io.mooring.client.KeyValue;
 import io.mooring.member.bootstrap.RemoteCluster;
@@ -66,14 +67,7 @@ public final class GetCommand extends ClientCommand {
       description = "Sort order: ascend or descend (default: ascend)")
   private String order = "ascend";
 
-  @Option(
-      names = "--consistency",
-      order = 14,
-      paramLabel = "l|s",
-      description =
-          "Linearizable (l), or serializable (s), which works without a leader but may be stale"
-              + " (default: l)")
-  private String consistency = "l";
+  @Mixin private ConsistencyOption consistency = new ConsistencyOption();
 
   @Option(names = "--keys-only", order = 20, description = "Print only the keys")
   private boolean keysOnly;
@@ -95,12 +89,7 @@ public final class GetCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    boolean values = valueOnly || raw;
-    if (Stream.of(keysOnly, countOnly, values).filter(on -> on).count() > 1 || (values && json())) {
-      throw UsageException.syntax(
-          "--keys-only, --count-only and --print-value-only are mutually exclusive, and"
-              + " --print-value-only and --raw do not support JSON output");
-    }
+    checkOutputOptions(json());
     KeyRange range = keys.range();
     Get get = request(range);
     boolean single = keys.isSingleKey();
@@ -131,6 +120,37 @@ public final class GetCommand extends ClientCommand {
     return 0;
   }
 
+  /** Returns this command as a request in a transaction. */
+  TxnOperation<GetResult> inTransaction(Invocation invocation, boolean json) {
+    checkOutputOptions(json);
+    Get get = sorted(request(keys.range()));
+    if (countOnly) {
+      return new TxnOperation<>(
+          get.countOnly(),
+          result -> JsonObject.of("count", result.count()),
+          result -> invocation.out().println(result.count()));
+    }
+    boolean exact = !invocation.host().writesTerminal();
+    return new TxnOperation<>(
+        get,
+        result ->
+            JsonObject.of(
+                "count",
+                result.count(),
+                "kvs",
+                result.keyValues().stream().map(this::object).toList()),
+        result -> result.keyValues().forEach(found -> print(found, exact, invocation.out())));
+  }
+
+  private void checkOutputOptions(boolean json) {
+    boolean values = valueOnly || raw;
+    if (Stream.of(keysOnly, countOnly, values).filter(on -> on).count() > 1 || (values && json)) {
+      throw UsageException.syntax(
+          "--keys-only, --count-only and --print-value-only are mutually exclusive, and"
+              + " --print-value-only and --raw do not support JSON output");
+    }
+  }
+
   private void noteIgnored(Invocation invocation, boolean single) {
     if (countOnly || single) {
       String reason =
@@ -147,14 +167,11 @@ public final class GetCommand extends ClientCommand {
   private Get request(KeyRange range) {
     long at = Values.number("rev", revision, 0, Long.MAX_VALUE);
     long most = Values.number("limit", limit, 0, Long.MAX_VALUE);
-    if (!consistency.matches("[ls]")) {
-      throw UsageException.invalid("consistency", consistency, "must be l or s");
-    }
     Get get = Get.of(range);
     get = at == 0 ? get : get.atRevision(at);
     get = most == 0 ? get : get.limit(most);
     get = keysOnly ? get.keysOnly() : get;
-    return consistency.equals("s") ? get.serializable() : get;
+    return consistency.apply(get);
   }
 
   private Get sorted(Get get) {
@@ -179,13 +196,17 @@ public final class GetCommand extends ClientCommand {
     return order.equalsIgnoreCase("descend");
   }
 
+  private JsonObject object(KeyValue found) {
+    JsonObject object = KeyPrinter.json(found);
+    if (keysOnly) {
+      object.remove("value");
+    }
+    return object;
+  }
+
   private void print(KeyValue found, boolean exact, PrintStream out) {
     if (json()) {
-      JsonObject object = KeyPrinter.json(found);
-      if (keysOnly) {
-        object.remove("value");
-      }
-      out.println(SafeText.json(object));
+      out.println(SafeText.json(object(found)));
     } else if (keysOnly) {
       KeyPrinter.line(found.key(), out);
     } else if (!valueOnly && !raw) {

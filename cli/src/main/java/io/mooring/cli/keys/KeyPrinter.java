@@ -22,6 +22,15 @@ final class KeyPrinter {
     line(found.value(), out);
   }
 
+  /** Prints a key and its value as JSON, or as {@link #lines}. */
+  static void print(KeyValue found, boolean json, PrintStream out) {
+    if (json) {
+      out.println(SafeText.json(json(found)));
+    } else {
+      lines(found, out);
+    }
+  }
+
   /** Returns the object for a key. A lease is hexadecimal text, since jq would round the number. */
   static JsonObject json(KeyValue found) {
     JsonObject object =

@@ -80,22 +80,49 @@ public final class PutCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    if (Stream.of(ttl != null, lease != null, keepLease).filter(on -> on).count() > 1) {
-      throw UsageException.syntax("--ttl, --lease and --ignore-lease are mutually exclusive");
-    }
+    checkLeaseOptions();
     Bytes stored = namespace.key(key);
     Bytes content = value == null ? read(invocation) : Values.bytes("VALUE", value);
     if (strict) {
       checkDocument(stored.toString(), content, invocation);
     }
-    Put put = Put.of(stored, content);
-    long leaseId = leaseId(cluster);
-    put = leaseId == 0 ? put : put.withLease(leaseId);
-    put = keepLease ? put.keepLease() : put;
-    put = previous ? put.withPrevious() : put;
-    print(cluster.client().blocking().execute(put), leaseId, invocation.out());
+    long leaseId =
+        ttl == null
+            ? givenLease()
+            : cluster.await(cluster.client().leases().grant(Values.duration("ttl", ttl))).id();
+    PutResult result = cluster.client().blocking().execute(request(stored, content, leaseId));
+    if (json()) {
+      invocation.out().println(SafeText.json(object(result, leaseId)));
+    } else {
+      print(result, leaseId, invocation.out());
+    }
     warnOfSlips(stored.toString(), content, invocation);
     return 0;
+  }
+
+  /** Returns this command as a request in a transaction. */
+  TxnOperation<PutResult> inTransaction(Invocation invocation) {
+    checkLeaseOptions();
+    if (value == null) {
+      throw UsageException.syntax("put requires VALUE");
+    }
+    long leaseId = givenLease();
+    return new TxnOperation<>(
+        request(namespace.key(key), Values.bytes("VALUE", value), leaseId),
+        result -> object(result, leaseId),
+        result -> print(result, leaseId, invocation.out()));
+  }
+
+  private void checkLeaseOptions() {
+    if (Stream.of(ttl != null, lease != null, keepLease).filter(on -> on).count() > 1) {
+      throw UsageException.syntax("--ttl, --lease and --ignore-lease are mutually exclusive");
+    }
+  }
+
+  private Put request(Bytes stored, Bytes content, long leaseId) {
+    Put put = Put.of(stored, content).withLease(leaseId);
+    put = keepLease ? put.keepLease() : put;
+    return previous ? put.withPrevious() : put;
   }
 
   private static void checkDocument(String stored, Bytes content, Invocation invocation) {
@@ -169,25 +196,22 @@ public final class PutCommand extends ClientCommand {
     }
   }
 
-  /** Returns the lease of the key, which {@code --ttl} grants; 0 for none. */
-  private long leaseId(RemoteCluster cluster) {
-    if (ttl != null) {
-      return cluster.await(cluster.client().leases().grant(Values.duration("ttl", ttl))).id();
-    }
+  /** Returns the ID in {@code --lease}, or 0 for none. */
+  private long givenLease() {
     return lease == null ? 0 : Values.leaseId(lease);
   }
 
-  private void print(PutResult result, long leaseId, PrintStream out) {
-    if (json()) {
-      JsonObject object = new JsonObject().put("revision", result.revision());
-      if (leaseId != 0) {
-        object.put("lease", Long.toHexString(leaseId));
-      }
-      result.previous().ifPresent(old -> object.put("previous", KeyPrinter.json(old)));
-      out.println(SafeText.json(object));
-    } else {
-      out.println(ttl == null ? "OK" : "OK, with lease " + Long.toHexString(leaseId));
-      result.previous().ifPresent(old -> KeyPrinter.lines(old, out));
+  private static JsonObject object(PutResult result, long leaseId) {
+    JsonObject object = new JsonObject().put("revision", result.revision());
+    if (leaseId != 0) {
+      object.put("lease", Long.toHexString(leaseId));
     }
+    result.previous().ifPresent(old -> object.put("previous", KeyPrinter.json(old)));
+    return object;
+  }
+
+  private void print(PutResult result, long leaseId, PrintStream out) {
+    out.println(ttl == null ? "OK" : "OK, with lease " + Long.toHexString(leaseId));
+    result.previous().ifPresent(old -> KeyPrinter.lines(old, out));
   }
 }

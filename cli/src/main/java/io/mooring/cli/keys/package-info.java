@@ -1,4 +1,4 @@
-/** The commands that read, write and watch keys. Internal: not a supported API. */
+/** The commands for keys, leases, locks and elections. Internal: not a supported API. */
 @NullMarked
 package io.mooring.cli.keys;
 

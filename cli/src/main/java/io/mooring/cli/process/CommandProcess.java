@@ -7,6 +7,7 @@ import io.netty.util.internal.logging.InternalLoggerFactory;
 import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.Console;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.logging.LogManager;
 
@@ -28,6 +29,11 @@ public final class CommandProcess implements Invocation.Host {
   @Override
   public void onStopSignal(Runnable action) {
     Signals.onStop(action);
+  }
+
+  @Override
+  public void onTerminationSignal(Consumer<String> handler) {
+    Signals.onTermination(handler);
   }
 
   /** Keeps the libraries away from Log4j, whose start takes as long as all the rest of a get. */

@@ -2,6 +2,7 @@ package io.mooring.client.internal;
 
 import io.mooring.client.ClientBuilder;
 import io.mooring.client.MooringClient;
+import io.mooring.client.Session;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
@@ -14,6 +15,7 @@ public final class Internals {
   private static final VarHandle TRANSPORT =
       field(MooringClient.class, "transport", Transport.class);
   private static final VarHandle SETTINGS = field(ClientBuilder.class, "settings", Settings.class);
+  private static final VarHandle LEASE = field(Session.class, "lease", KeptLease.class);
 
   private Internals() {}
 
@@ -33,6 +35,11 @@ public final class Internals {
    */
   public static boolean ordersProgress(String version) {
     return WatchStream.ordersProgress(version);
+  }
+
+  /** Returns the time until the cluster may expire a session, unless it is renewed first. */
+  public static long remainingNs(Session session) {
+    return ((KeptLease) LEASE.get(session)).remainingNs();
   }
 
   private static VarHandle field(Class<?> owner, String name, Class<?> type) {

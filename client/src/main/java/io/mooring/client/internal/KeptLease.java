@@ -102,6 +102,16 @@ public final class KeptLease {
     }
   }
 
+  /** Returns the time until the cluster may expire the lease, unless it is renewed first. */
+  long remainingNs() {
+    lock.lock();
+    try {
+      return renewedNs + 3 * periodNs - System.nanoTime();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private long overdueNs() {
     return renewedNs + periodNs + patienceNs;
   }

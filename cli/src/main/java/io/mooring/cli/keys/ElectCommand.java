@@ -1,0 +1,91 @@
+package io.mooring.cli.keys;
+
+import io.mooring.base.StartException;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.command.Values;
+import io.mooring.client.Election;
+import io.mooring.client.Hold;
+import io.mooring.client.Session;
+import io.mooring.client.Watcher;
+import io.mooring.member.bootstrap.RemoteCluster;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code mooring elect}. */
+@CommandLine.Command(
+    name = "elect",
+    exitCodeOnInvalidInput = UsageException.ETCDCTL_BAD_ARGUMENTS,
+    description = {
+      "Campaign in a leader election, or observe one.",
+      "",
+      "With PROPOSAL, waits until it is elected, prints its key and the proposal, and leads until"
+          + " interrupted. Exits with 1 if it loses the leadership. A leader that crashes is"
+          + " replaced after 60 seconds."
+    })
+public final class ElectCommand extends HoldCommand {
+
+  /** The same as in etcdctl. */
+  private static final Duration TTL = Duration.ofSeconds(60);
+
+  @Parameters(
+      index = "0",
+      paramLabel = "NAME",
+      description = "Election name, such as /elections/cron")
+  private String name = "";
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "PROPOSAL",
+      description = "Value to announce as the leader, such as an address")
+  private @Nullable String proposal;
+
+  @Option(
+      names = {"-l", "--listen"},
+      order = 1,
+      description = "Print the key and proposal of each leader instead of campaigning")
+  private boolean listen;
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    if (listen == (proposal != null)) {
+      throw new UsageException(
+          "elect requires either PROPOSAL to campaign or --listen to observe",
+          UsageException.ETCDCTL_BAD_ARGUMENTS);
+    }
+    Election election = cluster.client().election(checkName(name));
+    invocation.host().onTerminationSignal(interrupted::complete);
+    if (proposal == null) {
+      return observe(cluster, election, invocation.out());
+    }
+    String value = Values.bytes("PROPOSAL", proposal).toString();
+    Session session = await(cluster, cluster.client().openSession(TTL));
+    Hold hold = await(cluster, election.withSession(session).campaign(value));
+    return holdUntilInterrupted(cluster, hold, "elect: the leadership was lost", invocation);
+  }
+
+  private int observe(RemoteCluster cluster, Election election, PrintStream out) {
+    // Report a wrong endpoint immediately. The watch would wait for the cluster.
+    var unused = await(cluster, election.leader());
+    CompletableFuture<Void> failed = new CompletableFuture<>();
+    try (Watcher watcher =
+        election.observe(
+            leader -> {
+              leader.ifPresent(it -> KeyPrinter.print(it, json(), out));
+              if (out.checkError()) {
+                failed.completeExceptionally(
+                    new StartException("elect: cannot write to standard output"));
+              }
+            },
+            failed::completeExceptionally)) {
+      cluster.await(CompletableFuture.anyOf(failed, interrupted));
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,60 @@
+package io.mooring.cli.keys;
+
+import io.mooring.base.StartException;
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.command.Values;
+import io.mooring.client.Get;
+import io.mooring.client.GetResult;
+import io.mooring.client.Hold;
+import io.mooring.member.bootstrap.RemoteCluster;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The steps that {@code lock} and {@code elect} share. Closing the client revokes the session, so
+ * neither leaves a key behind when it fails or is interrupted.
+ */
+abstract class HoldCommand extends ClientCommand {
+
+  /** Completes with the name of the first termination signal. */
+  final CompletableFuture<String> interrupted = new CompletableFuture<>();
+
+  /** Validates the name of a lock or election. */
+  static String checkName(String name) {
+    if (name.isEmpty()) {
+      throw UsageException.invalid("NAME is empty");
+    }
+    return Values.bytes("NAME", name).toString();
+  }
+
+  /** Waits for a future, and fails if a signal arrives first. */
+  final <T> T await(RemoteCluster cluster, CompletableFuture<T> future) {
+    cluster.await(CompletableFuture.anyOf(future, interrupted));
+    if (interrupted.isDone()) {
+      throw new StartException("interrupted by SIG" + interrupted.join() + " while waiting");
+    }
+    return cluster.await(future);
+  }
+
+  /** Reads the holder's key, and fails if it no longer exists. */
+  final GetResult read(RemoteCluster cluster, Hold hold) {
+    return await(cluster, hold.execute(Get.key(hold.key())));
+  }
+
+  /**
+   * Prints the holder's key, and releases the hold when a signal arrives.
+   *
+   * @param lost the start of the error message if the hold ends first
+   */
+  final int holdUntilInterrupted(
+      RemoteCluster cluster, Hold hold, String lost, Invocation invocation) {
+    KeyPrinter.print(read(cluster, hold).first().orElseThrow(), json(), invocation.out());
+    cluster.await(CompletableFuture.anyOf(hold.ended(), interrupted));
+    if (!hold.isHeld()) {
+      throw new StartException(lost + ": its lease expired or was revoked, or its key was deleted");
+    }
+    hold.close();
+    return 0;
+  }
+}

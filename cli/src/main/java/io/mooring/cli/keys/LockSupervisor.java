@@ -1,0 +1,99 @@
+package io.mooring.cli.keys;
+
+import io.mooring.api.os.ProcessTree;
+import io.mooring.base.StartException;
+import io.mooring.client.Hold;
+import io.mooring.client.Session;
+import io.mooring.client.internal.Internals;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Lets a process and its descendants run only while a lock is held.
+ *
+ * <p>If the lease cannot be renewed, they get SIGTERM two grace periods before the cluster could
+ * expire it, and SIGKILL one grace period before. If the lock is already gone, they get SIGKILL
+ * immediately. After a signal, the lock is held until every process that received it has exited,
+ * because a shell exits without waiting for its children.
+ */
+final class LockSupervisor {
+
+  private static final int GRACE_PERIODS_PER_TTL = 10;
+
+  /** Only a direct child's exit is reported, so its descendants must be polled. */
+  private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private final boolean onTerminal;
+  private final Queue<String> signals = new ConcurrentLinkedQueue<>();
+  private final Semaphore wakeUp = new Semaphore(0);
+  private boolean signaled;
+  private boolean terminating;
+
+  /** On a terminal, Ctrl-C reaches the process directly, so SIGINT is not sent a second time. */
+  LockSupervisor(boolean onTerminal) {
+    this.onTerminal = onTerminal;
+  }
+
+  /** Forwards a signal, such as {@code TERM}. May be called on any thread. */
+  void forward(String signal) {
+    if (!(onTerminal && signal.equals("INT"))) {
+      signals.add(signal);
+      wakeUp.release();
+    }
+  }
+
+  /**
+   * Waits for the process to exit, and returns its exit code.
+   *
+   * @throws StartException if the lock did not last until then
+   */
+  int supervise(Process process, Session session, Hold hold) {
+    ProcessTree tree = new ProcessTree(process.toHandle());
+    var unusedExit = process.onExit().thenRun(wakeUp::release);
+    var unusedLoss = hold.ended().thenRun(wakeUp::release);
+    long graceNs = session.ttl().toNanos() / GRACE_PERIODS_PER_TTL;
+    boolean expiring = false;
+    try {
+      while (hold.isHeld() && (process.isAlive() || tree.isRunning())) {
+        long untilKillNs = Internals.remainingNs(session) - graceNs;
+        expiring |= untilKillNs <= graceNs;
+        if (untilKillNs <= 0) {
+          break;
+        }
+        for (String signal; (signal = signals.poll()) != null; ) {
+          send(tree, signal);
+        }
+        // Background jobs ignore SIGINT, so they outlive an interrupted shell.
+        if (!terminating && (expiring || (signaled && !process.isAlive()))) {
+          send(tree, "TERM");
+        }
+        long waitNs = signaled ? Math.min(POLL_NS, untilKillNs) : untilKillNs - graceNs;
+        var unused = wakeUp.tryAcquire(waitNs, TimeUnit.NANOSECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StartException("lock: interrupted, so the command was killed");
+    } finally {
+      tree.kill();
+    }
+    if (expiring) {
+      throw new StartException(
+          "lock: the command was stopped because the lock could not be renewed; to tolerate a"
+              + " longer outage, increase --ttl");
+    }
+    if (!hold.isHeld()) {
+      throw new StartException(
+          "lock: the command was stopped because the lock was lost: its lease expired or was"
+              + " revoked, or its key was deleted");
+    }
+    return process.exitValue();
+  }
+
+  private void send(ProcessTree tree, String signal) {
+    tree.signal(signal);
+    signaled = true;
+    terminating |= signal.equals("TERM");
+  }
+}

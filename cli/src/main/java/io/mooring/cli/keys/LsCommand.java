@@ -1,0 +1,171 @@
+package io.mooring.cli.keys;
+
+import static io.mooring.client.BlockingClient.await;
+
+import io.mooring.base.StartException;
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.Values;
+import io.mooring.client.Auth;
+import io.mooring.client.BlockingClient;
+import io.mooring.client.Bytes;
+import io.mooring.client.Get;
+import io.mooring.client.GetResult;
+import io.mooring.client.KeyRange;
+import io.mooring.client.KeyValue;
+import io.mooring.client.MooringException;
+import io.mooring.client.Permission;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.io.PrintStream;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/**
+ * The command {@code mooring ls}. It reads keys in pages at one revision, and starts each page
+ * after the last child, skipping the rest of that child's keys. The page size follows the number of
+ * children in the previous page, so the cost depends on the children and not on the keys under
+ * them.
+ */
+@CommandLine.Command(
+    name = "ls",
+    description = {
+      "List one level of keys, treating slashes as separators.",
+      "",
+      "Prints the keys directly under PREFIX, and each child prefix with a trailing slash. Shows"
+          + " only the keys that the user may read. Exits with 3 if there are none under PREFIX."
+    })
+public final class LsCommand extends ClientCommand {
+
+  private static final int MIN_PAGE_KEYS = 16;
+  private static final int MAX_PAGE_KEYS = 1024;
+
+  /** The smallest key, and the range end that means no upper bound. */
+  private static final Bytes ZERO = KeyRange.all().end();
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "PREFIX",
+      description = "Prefix to list; the trailing slash is optional (default: the top level)")
+  private String prefix = "";
+
+  @Mixin private NamespaceOption namespace = new NamespaceOption();
+
+  @Mixin private ConsistencyOption consistency = new ConsistencyOption();
+
+  /** The first key that has not been listed or skipped. */
+  private Bytes position = ZERO;
+
+  private long revision;
+  private long children;
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    Bytes given = Values.bytes("PREFIX", prefix.endsWith("/") ? prefix : prefix + "/");
+    KeyRange range = namespace.range(prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(given));
+    int depth = range.equals(KeyRange.all()) ? 0 : range.start().size();
+    BlockingClient client = cluster.client().blocking();
+    try {
+      list(client, range, depth, invocation.out());
+    } catch (MooringException e) {
+      List<KeyRange> parts =
+          e.reason() == MooringException.Reason.PERMISSION_DENIED
+              ? readableParts(cluster, range)
+              : List.of();
+      if (parts.isEmpty()) {
+        throw e;
+      }
+      invocation.printError("listing only the keys that this user may read");
+      parts.forEach(part -> list(client, part, depth, invocation.out()));
+    }
+    if (children == 0 && !prefix.isEmpty()) {
+      invocation.printError("no keys under " + SafeText.of(range.start().toArray()));
+      return NOT_FOUND;
+    }
+    return 0;
+  }
+
+  /** Prints the children that have a key in the range, which is under a prefix of this length. */
+  private void list(BlockingClient client, KeyRange range, int depth, PrintStream out) {
+    long limit = MIN_PAGE_KEYS;
+    for (KeyRange rest; (rest = overlap(range, KeyRange.from(position))) != null; ) {
+      Get get = consistency.apply(Get.of(rest).keysOnly().limit(limit));
+      GetResult page = client.execute(revision == 0 ? get : get.atRevision(revision));
+      revision = revision == 0 ? page.revision() : revision;
+      long before = children;
+      for (KeyValue found : page.keyValues()) {
+        if (found.key().compareTo(position) >= 0) {
+          position = printChild(found.key(), depth, out);
+          children++;
+        }
+      }
+      if (out.checkError()) {
+        throw new StartException("ls: cannot write to standard output");
+      }
+      if (!page.hasMore()) {
+        return;
+      }
+      limit = Math.max(MIN_PAGE_KEYS, Math.min(2 * (children - before), MAX_PAGE_KEYS));
+    }
+  }
+
+  /** Prints the child that contains a key, and returns the first possible key after that child. */
+  private Bytes printChild(Bytes key, int depth, PrintStream out) {
+    byte[] bytes = key.toArray();
+    for (int i = depth; i < bytes.length; i++) {
+      if (bytes[i] == '/') {
+        Bytes child = Bytes.of(Arrays.copyOf(bytes, i + 1));
+        print("prefix", child, out);
+        return KeyRange.prefix(child).end();
+      }
+    }
+    print("key", key, out);
+    return key.concat(ZERO);
+  }
+
+  private void print(String field, Bytes child, PrintStream out) {
+    if (json()) {
+      out.println(SafeText.json(SafeText.put(new JsonObject(), field, child)));
+    } else {
+      KeyPrinter.line(child, out);
+    }
+  }
+
+  /** Returns the parts of a range that the user's roles may read, ordered by their first key. */
+  private static List<KeyRange> readableParts(RemoteCluster cluster, KeyRange range) {
+    var login = cluster.login();
+    var tls = cluster.tls();
+    String user = login != null ? login.getName() : tls != null ? tls.certificateUser() : null;
+    if (user == null) {
+      return List.of();
+    }
+    Auth auth = cluster.client().auth();
+    return await(auth.rolesOf(user)).stream()
+        .flatMap(role -> await(auth.permissionsOf(role)).stream())
+        .filter(permission -> permission.access() != Permission.Access.WRITE)
+        .flatMap(permission -> Optional.ofNullable(overlap(range, permission.keys())).stream())
+        .sorted(Comparator.comparing(KeyRange::start))
+        .toList();
+  }
+
+  /** Returns the keys that are in both ranges, or null if there are none. */
+  private static @Nullable KeyRange overlap(KeyRange a, KeyRange b) {
+    Bytes start = a.start().compareTo(b.start()) > 0 ? a.start() : b.start();
+    if (!a.contains(start) || !b.contains(start)) {
+      return null;
+    }
+    if (a.end().size() == 0 || b.end().size() == 0) {
+      return KeyRange.key(start);
+    }
+    Bytes end = !a.end().equals(ZERO) && b.contains(a.end()) ? a.end() : b.end();
+    return end.equals(ZERO) ? KeyRange.from(start) : KeyRange.between(start, end);
+  }
+}
