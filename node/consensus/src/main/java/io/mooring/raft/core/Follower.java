@@ -91,8 +91,8 @@ final class Follower implements Role {
   @Override
   public void step(Message message) {
     if (!message.isFromLeader()) {
-      return; // a late response meant for an earlier role, or a request that only a leader can
-              // serve
+      // A late response meant for an earlier role, or a request that only a leader can serve.
+      return;
     }
     Check.that(
         leaderId == 0 || leaderId == message.from(),
