@@ -8,7 +8,6 @@
  * <pre>
  *   Simulation              the command-line entry point, which runs seeds in sequence
  *   Run                     runs one seed: with faults, then without, then the final checks
- *   DamageRun               a run in which members are also corrupted and must repair themselves
  *   World                   a run's members, network, clients and faults; advances time
  *   Settings                a run's limits and the kinds of faults that it injects
  *   Switches                the safeguards and operations that only some runs enable
@@ -47,6 +46,9 @@
  *   RenewalInvariants       checks the leadership confirmation for forwarded renewals and expiries
  *   DamageInvariants        checks that every corruption marker and CORRUPT alarm has a cause
  * </pre>
+ *
+ * <p>Two more kinds of run are in the test sources: {@code DamageRun} also corrupts members, and
+ * {@code MembershipRun} bootstraps, joins and replaces them.
  *
  * <p>Internal: not a supported API.
  */

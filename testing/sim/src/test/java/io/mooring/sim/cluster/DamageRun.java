@@ -45,7 +45,7 @@ public final class DamageRun {
    */
   public static Map<String, Integer> of(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
-    Settings settings = Settings.ofDamage(random);
+    Settings settings = settings(random);
     Path root = Run.directory();
     try (World world = new World(seed, root, random, settings)) {
       try {
@@ -262,5 +262,39 @@ public final class DamageRun {
       caller.execute(
           () -> life.raft.propose(caller, command.setByMember(true).build(), deadlineNs));
     }
+  }
+
+  /** Returns random settings in which the membership changes only to replace a member. */
+  private static Settings settings(SplittableRandom random) {
+    Settings some = Settings.random(random, null);
+    // With a short log most members have received a snapshot, and so cannot outvote another.
+    long retainedBytes = random.nextInt(3) == 0 ? some.retainedBytes() : 1 << 20;
+    return new Settings(
+        some.voters(),
+        some.segmentBytes(),
+        retainedBytes,
+        some.retainedEntries(),
+        some.syncNs(),
+        some.diskNs(),
+        some.loadingNs(),
+        some.delayNs(),
+        some.lossPercent(),
+        some.doublePercent(),
+        some.reorders(),
+        some.driftPpm(),
+        some.linksKnow(),
+        some.crashes(),
+        some.fileCrashes(),
+        some.partitions(),
+        some.pauses(),
+        some.hangs(),
+        some.slowDisks(),
+        some.fullDisks(),
+        some.engine(),
+        some.encodes(),
+        false,
+        some.compactions(),
+        Settings.Guard.OFF,
+        Switches.OFF);
   }
 }

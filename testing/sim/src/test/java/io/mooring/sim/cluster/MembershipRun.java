@@ -110,7 +110,7 @@ public final class MembershipRun {
    */
   public static Map<String, Integer> of(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
-    Settings settings = Settings.ofMembership(random);
+    Settings settings = settings(random);
     Path root = Run.directory();
     try (World world = new World(seed, root, random, settings)) {
       try {
@@ -528,5 +528,37 @@ public final class MembershipRun {
     invariants.checkWrites(
         server,
         replies.get(0).getKvsList().stream().map(pair -> pair.getKey().toStringUtf8()).toList());
+  }
+
+  /** Returns random settings without cluster faults, because this run injects its own. */
+  private static Settings settings(SplittableRandom random) {
+    Settings some = Settings.random(random, EngineKind.MEMORY);
+    return new Settings(
+        3,
+        some.segmentBytes(),
+        some.retainedBytes(),
+        some.retainedEntries(),
+        some.syncNs(),
+        some.diskNs(),
+        some.loadingNs(),
+        some.delayNs(),
+        some.lossPercent(),
+        some.doublePercent(),
+        some.reorders(),
+        some.driftPpm(),
+        some.linksKnow(),
+        false,
+        false,
+        false,
+        false,
+        false,
+        false,
+        false,
+        EngineKind.MEMORY,
+        some.encodes(),
+        false,
+        false,
+        Settings.Guard.OFF,
+        Switches.OFF);
   }
 }
