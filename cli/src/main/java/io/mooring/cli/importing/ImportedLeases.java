@@ -83,7 +83,7 @@ final class ImportedLeases {
       return;
     }
     Round round = new Round(due.size());
-    var stream = target.transport().stream(Rpc.LEASE_KEEP_ALIVE, null, round);
+    var stream = target.transport().stream(Rpc.LEASE_KEEP_ALIVE, round);
     due.forEach(id -> stream.send(LeaseKeepAliveRequest.newBuilder().setID(id).build()));
     var unused =
         round

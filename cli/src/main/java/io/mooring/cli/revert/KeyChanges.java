@@ -158,7 +158,7 @@ final class KeyChanges {
               .setKey(ByteString.copyFrom(key.toArray()))
               .setStartRevision(from)
               .addFilters(WatchCreateRequest.FilterType.NOPUT);
-      var stream = cluster.transport().stream(Rpc.WATCH, null, this);
+      var stream = cluster.transport().stream(Rpc.WATCH, this);
       try {
         stream.send(WatchRequest.newBuilder().setCreateRequest(create).build());
         while (!result.isDone()) {

@@ -160,11 +160,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     if (end()) {
       GrpcStatus status = last.status() == null ? GrpcStatus.UNKNOWN : last.status();
       String text = last.statusMessage() == null ? "" : last.statusMessage();
-      observer.onEnd(
-          status == GrpcStatus.OK
-              ? null
-              : new StatusException(connection.endpoint.toString(), status.code, text),
-          true);
+      observer.onEnd(status == GrpcStatus.OK ? null : new StatusException(status.code, text), true);
     }
   }
 

@@ -8,13 +8,12 @@ public final class StatusException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  private final String endpoint;
   private final int code;
   private final String text;
 
-  StatusException(String endpoint, int code, String text) {
+  StatusException(int code, String text) {
     super(text.isEmpty() ? "gRPC status " + code : text, null, false, false);
-    this.endpoint = endpoint;
+
     this.code = code;
     this.text = text;
   }
@@ -31,11 +30,6 @@ public final class StatusException extends RuntimeException {
   public static boolean is(@Nullable Throwable failure, EtcdError error) {
     StatusException refusal = in(failure);
     return refusal != null && refusal.text.equals(error.text());
-  }
-
-  /** Returns the member's URL. */
-  public String endpoint() {
-    return endpoint;
   }
 
   /** Returns the gRPC status code. */

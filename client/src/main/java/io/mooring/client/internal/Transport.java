@@ -152,15 +152,10 @@ public final class Transport {
     return call(call);
   }
 
-  /**
-   * Opens a stream.
-   *
-   * @param only the request of a single-request method, which is retried until a response arrives,
-   *     or null for a stream of requests
-   */
+  /** Opens a stream of requests. */
   public <Q extends MessageLite, R extends MessageLite> Stream<Q, R> stream(
-      Rpc<Q, R> rpc, @Nullable Q only, Stream.Observer<R> observer) {
-    Stream<Q, R> stream = new Stream<>(rpc, only, observer);
+      Rpc<Q, R> rpc, Stream.Observer<R> observer) {
+    Stream<Q, R> stream = new Stream<>(rpc, null, observer);
     stream.bind(this);
     if (stopped || !loop.execute(() -> admit(stream))) {
       observer.onEnd(closedError());

@@ -189,9 +189,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
       return;
     }
     Endpoint member = stream.exchange.connection.endpoint;
-    Failure failure =
-        Failure.of(
-            member, new StatusException(member.toString(), GrpcStatus.UNKNOWN.code, text), true);
+    Failure failure = Failure.of(member, new StatusException(GrpcStatus.UNKNOWN.code, text), true);
     // Watches use the stream's token. If it has expired, etcd 3.4 reports permission denied.
     boolean tokenMayBeOld =
         failure.remedy() == Failure.Remedy.NEW_TOKEN

@@ -16,7 +16,7 @@ class FailureTest {
   private static final Endpoint MEMBER = Endpoint.parse("a:1", false);
 
   private static Failure refusal(Code code, String text) {
-    return Failure.of(MEMBER, new StatusException("a:1", code.number(), text), true);
+    return Failure.of(MEMBER, new StatusException(code.number(), text), true);
   }
 
   @ParameterizedTest

@@ -29,11 +29,6 @@ public final class LogWriter {
   private final SegmentLog log;
   private final BooleanSupplier diskFull;
 
-  /** Hands an open log to the log thread, assuming that the disk is never full. */
-  public LogWriter(Loop raftLoop, Loop logLoop, SegmentLog log) {
-    this(raftLoop, logLoop, log, () -> false);
-  }
-
   /**
    * Hands an open log to the log thread.
    *

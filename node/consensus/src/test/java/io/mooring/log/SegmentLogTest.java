@@ -199,7 +199,8 @@ class SegmentLogTest {
     SimScheduler.SimLoop loop = h.scheduler.loop("writer");
     int before = h.segmentNames().size();
     int last = h.entries.size();
-    new LogWriter(loop, loop, h.log).truncateBefore(last, last, 1 << 20, 1 << 20, previous -> {});
+    new LogWriter(loop, loop, h.log, () -> false)
+        .truncateBefore(last, last, 1 << 20, 1 << 20, previous -> {});
     h.scheduler.runReady();
     assertThat(h.segmentNames()).hasSize(before).hasSizeGreaterThan(1);
   }

@@ -36,10 +36,6 @@ final class Rows {
     return rows.size() >= limit || keyBytes >= MAX_KEY_BYTES;
   }
 
-  boolean isEmpty() {
-    return rows.isEmpty();
-  }
-
   JsonArray json() {
     return rows;
   }

@@ -30,10 +30,6 @@ final class KeyTable<V> {
     return values;
   }
 
-  boolean isEmpty() {
-    return values.size() == 0;
-  }
-
   /**
    * Adds or replaces a value. If it does not fit, this removes any previous value and returns
    * false.

@@ -144,17 +144,6 @@ public final class ServiceFactory {
   private final LeaderRouter leaderRouter;
   private final RenewalCache renewals = new RenewalCache();
 
-  /** Creates the factory of a member without an audit log. */
-  public ServiceFactory(
-      Settings settings,
-      Cluster cluster,
-      Store store,
-      Memory memory,
-      Tokens tokens,
-      ServiceStats stats) {
-    this(settings, cluster, store, memory, tokens, stats, null);
-  }
-
   /** Creates the factory of a member. */
   public ServiceFactory(
       Settings settings,

@@ -139,11 +139,6 @@ public final class ClusterCapacity {
     }
   }
 
-  /** Creates an instance for a member that has no quota and lends no memory. */
-  public ClusterCapacity(long memberId, long revisionBytes, Supplier<View> view) {
-    this(memberId, revisionBytes, () -> UNLIMITED, SpaceQuota.NONE, view);
-  }
-
   /**
    * Creates an instance that initially knows only this member, and assumes an unlimited disk.
    *

@@ -15,20 +15,6 @@ public interface MemberLinks {
    */
   long UNKNOWN = -1;
 
-  /** The links of a single-member cluster. */
-  MemberLinks NONE =
-      new MemberLinks() {
-        @Override
-        public long connectedNs(long memberId) {
-          return -1;
-        }
-
-        @Override
-        public long matchIndex(long memberId) {
-          return UNKNOWN;
-        }
-      };
-
   /**
    * Time since the connection to a member was established, or a negative value while it is down.
    */

@@ -6,9 +6,6 @@ import java.util.List;
 /** Sends Raft messages to other members. */
 public interface RaftTransport {
 
-  /** The transport of a single-member cluster. */
-  RaftTransport NOBODY = messages -> {};
-
   /**
    * Sends one turn's messages, preserving their order for each recipient. Called on the Raft event
    * loop; never blocks. A message that cannot be sent is dropped and reported through {@link

@@ -22,28 +22,6 @@ import io.vertx.core.Future;
  */
 public interface SnapshotTransport {
 
-  /** The transport of a single-member cluster, which never needs snapshots. */
-  SnapshotTransport NONE =
-      new SnapshotTransport() {
-        @Override
-        public void send(long memberId, long term) {
-          throw new IllegalStateException("a snapshot for member " + memberId + " of no cluster");
-        }
-
-        @Override
-        public void cancelSends() {}
-
-        @Override
-        public Future<Void> load(Loop caller, SnapshotMetadata snapshot) {
-          return Future.failedFuture("no snapshot was received");
-        }
-
-        @Override
-        public Future<View> install(Loop caller, SnapshotMetadata snapshot) {
-          return Future.failedFuture("no snapshot is loaded");
-        }
-      };
-
   /**
    * Sends this member's state to another member. Completion, including failure, is reported through
    * {@link RaftDriver#snapshotSent}.

@@ -35,12 +35,6 @@ public final class LeaseKeysReader implements LeaseKeys {
   private final List<GuardedPrefix> prefixes;
   private final KindOfKey kindOfKey;
 
-  /** Creates a reader that knows no keys of the registry. */
-  public LeaseKeysReader(
-      Loop loop, ReaderPool readers, Supplier<View> view, List<GuardedPrefix> prefixes) {
-    this(loop, readers, view, prefixes, (snapshot, key) -> Kind.LEASE);
-  }
-
   /** Creates the reader of the lease clock's loop, where its futures complete. */
   public LeaseKeysReader(
       Loop loop,

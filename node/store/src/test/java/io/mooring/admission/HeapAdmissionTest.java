@@ -159,7 +159,14 @@ class HeapAdmissionTest extends AdmissionFixture {
   @Covers("M16")
   void theSmallestHeapCountsWhileItsMemberBelongsToTheCluster() {
     fill("a/", LIMIT_KEYS, 10, 0);
-    MemberCapacity small = new ClusterCapacity(OTHER_MEMBER, LIMIT_BYTES / 2, this::view).own();
+    MemberCapacity small =
+        new ClusterCapacity(
+                OTHER_MEMBER,
+                LIMIT_BYTES / 2,
+                () -> ClusterCapacity.UNLIMITED,
+                SpaceQuota.NONE,
+                this::view)
+            .own();
     capacity.reported(OTHER_MEMBER + 1, small);
     assertThat(check(deletePrefix("a/"))).as("a stranger").isEqualTo(ALLOWED);
     capacity.reported(OTHER_MEMBER, small);

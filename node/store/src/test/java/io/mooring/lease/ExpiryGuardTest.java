@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.testing.Covers;
 import io.mooring.machine.Commands;
 import io.mooring.outage.GuardedPrefix;
+import io.mooring.outage.HoldPolicy;
 import io.mooring.outage.Loss;
 import io.mooring.read.LeaseKeysReader;
 import io.vertx.core.Future;
@@ -59,7 +60,13 @@ class ExpiryGuardTest {
     List<GuardedPrefix> prefixes = Stream.ofNullable(GuardedPrefix.parse(rule)).toList();
     for (int i = 0; i < 2; i++) {
       LeaseWorld.Member member = world.member(LeaseTiming.of(SECOND));
-      LeaseKeys keys = new LeaseKeysReader(member.loop, this::offerRead, member::view, prefixes);
+      LeaseKeys keys =
+          new LeaseKeysReader(
+              member.loop,
+              this::offerRead,
+              member::view,
+              prefixes,
+              (snapshot, leased) -> HoldPolicy.Kind.LEASE);
       if (!rule.equals("off")) {
         int percent = prefixes.isEmpty() ? Integer.parseInt(rule) : 0;
         member.expiry.enableGuard(new GuardSettings(percent, MIN_LEASES, keys, member.outages));

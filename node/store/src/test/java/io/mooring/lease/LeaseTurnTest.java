@@ -5,6 +5,7 @@ import static io.mooring.lease.LeaseWorld.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Volume;
+import io.mooring.outage.HoldPolicy;
 import io.mooring.read.LeaseKeysReader;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
@@ -76,7 +77,12 @@ class LeaseTurnTest {
         new GuardSettings(
             15,
             GuardSettings.MIN_LEASES,
-            new LeaseKeysReader(member.loop, readers, member::view, List.of()),
+            new LeaseKeysReader(
+                member.loop,
+                readers,
+                member::view,
+                List.of(),
+                (snapshot, leased) -> HoldPolicy.Kind.LEASE),
             member.outages));
     world.lead(1);
     renewAll(world, member);

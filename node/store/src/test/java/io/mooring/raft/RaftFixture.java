@@ -99,7 +99,8 @@ final class RaftFixture {
             config,
             memory,
             raftLoop,
-            new Recovery(new LogWriter(raftLoop, logLoop, log), machine.view(), members),
+            new Recovery(
+                new LogWriter(raftLoop, logLoop, log, () -> false), machine.view(), members),
             sent::addAll,
             new FailingSnapshots(),
             (where, cause) -> fatal.add(cause));
@@ -164,7 +165,7 @@ final class RaftFixture {
   private final class FailingSnapshots implements SnapshotTransport {
     @Override
     public void send(long memberId, long term) {
-      NONE.send(memberId, term);
+      throw new IllegalStateException("a snapshot for member " + memberId + " of no cluster");
     }
 
     @Override
@@ -180,7 +181,7 @@ final class RaftFixture {
 
     @Override
     public Future<View> install(Loop caller, SnapshotMetadata snapshot) {
-      return NONE.install(caller, snapshot);
+      return Future.failedFuture("no snapshot is loaded");
     }
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.base.MemoryAccount;
+import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.log.LogConfig;
@@ -11,8 +12,10 @@ import io.mooring.log.LogFixture;
 import io.mooring.log.LogWriter;
 import io.mooring.log.SegmentLog;
 import io.mooring.machine.Outcome;
+import io.mooring.machine.View;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Message;
+import io.mooring.raft.core.SnapshotMetadata;
 import io.mooring.simulated.ConfigBuilder;
 import io.mooring.simulated.SimFileStore;
 import io.vertx.core.Future;
@@ -29,6 +32,28 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** A driver with a real log on real threads, deployed and undeployed by Vert.x. */
 @ExtendWith(VertxExtension.class)
 class RaftVerticleTest {
+
+  /** The transport of a single-member cluster, which never needs snapshots. */
+  private static final SnapshotTransport NO_SNAPSHOTS =
+      new SnapshotTransport() {
+        @Override
+        public void send(long memberId, long term) {
+          throw new IllegalStateException("a snapshot for member " + memberId + " of no cluster");
+        }
+
+        @Override
+        public void cancelSends() {}
+
+        @Override
+        public Future<Void> load(Loop caller, SnapshotMetadata snapshot) {
+          return Future.failedFuture("no snapshot was received");
+        }
+
+        @Override
+        public Future<View> install(Loop caller, SnapshotMetadata snapshot) {
+          return Future.failedFuture("no snapshot is loaded");
+        }
+      };
 
   private static final long MEMBER = 22;
   private static final long MILLISECOND = 1_000_000;
@@ -61,9 +86,10 @@ class RaftVerticleTest {
             config,
             new MemoryAccount(64 << 20),
             raftLoop,
-            new Recovery(new LogWriter(raftLoop, logLoop, newLog()), machine.view(), members),
+            new Recovery(
+                new LogWriter(raftLoop, logLoop, newLog(), () -> false), machine.view(), members),
             network,
-            SnapshotTransport.NONE,
+            NO_SNAPSHOTS,
             this::fatal);
     return new Parts(driver, network, machine.listener(driver), raftLoop);
   }

@@ -25,9 +25,7 @@ public interface CallTransport {
   Future<Void> write(WireBuffer message);
 
   /** Returns the IP address of the client; empty if it is not known. */
-  default String clientAddress() {
-    return "";
-  }
+  String clientAddress();
 
   /** Returns the holder of the connection. */
   Holder holder();
@@ -66,7 +64,7 @@ public interface CallTransport {
   void reset();
 
   /** Called once when the call has closed, in whatever way. Nothing more is read for it. */
-  default void closed() {}
+  void closed();
 
   /** Whether the client reads more slowly than messages are written. */
   boolean full();

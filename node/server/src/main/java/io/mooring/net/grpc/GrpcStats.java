@@ -42,11 +42,6 @@ public final class GrpcStats {
     }
   }
 
-  /** Creates counters for every RPC of the API, without durations. */
-  public GrpcStats() {
-    this(false);
-  }
-
   /**
    * Creates counters for every RPC of the API.
    *

@@ -17,9 +17,4 @@ public record ClientHandlers(
     GrpcHandler grpc,
     Handler<HttpServerRequest> http,
     Map<String, Handler<HttpServerRequest>> dialects,
-    Runnable drain) {
-
-  public ClientHandlers(GrpcHandler grpc, Handler<HttpServerRequest> http) {
-    this(grpc, http, Map.of(), () -> {});
-  }
-}
+    Runnable drain) {}

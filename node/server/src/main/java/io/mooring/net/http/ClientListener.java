@@ -42,18 +42,6 @@ public record ClientListener(
   /** Switches off Netty's limit on canceled calls, 200 in 30 s; {@link Http2Guard} has its own. */
   private static final int NO_RESET_LIMIT = 0;
 
-  /** Returns a listener with the default limits, for plain connections. */
-  public static ClientListener of(String host, int port) {
-    return new ClientListener(
-        SocketAddress.inetSocketAddress(port, host),
-        Traffic.ALL,
-        Limits.STREAMS_PER_CONNECTION,
-        Resources.PROCESS.streamWindowBytes(),
-        null,
-        false,
-        "");
-  }
-
   /** Returns the options of the listener's HTTP server. */
   HttpServerOptions options() {
     HttpServerOptions options = new HttpServerOptions();

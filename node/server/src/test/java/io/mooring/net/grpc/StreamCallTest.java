@@ -64,7 +64,7 @@ class StreamCallTest {
             1_000,
             new DecodedRequests(1, new MemoryAccount(1)),
             routes,
-            new GrpcStats(),
+            new GrpcStats(/* timed= */ false),
             new LeaderGate(loop, () -> 0, 1));
     InvocationHandler clientHasLeft =
         (proxy, method, arguments) -> {

@@ -118,7 +118,12 @@ public final class MemberFixture implements AutoCloseable {
     consensus.sendTokensTo(tokens::issued);
     SpaceQuota quota = new SpaceQuota(quotaBytes, 0);
     ClusterCapacity capacity =
-        new ClusterCapacity(INFO.memberId(), ClusterCapacity.UNLIMITED, consensus::view);
+        new ClusterCapacity(
+            INFO.memberId(),
+            ClusterCapacity.UNLIMITED,
+            () -> ClusterCapacity.UNLIMITED,
+            SpaceQuota.NONE,
+            consensus::view);
     Admission.Shared admission =
         new Admission.Shared(
             INFO.memberId(),
@@ -142,7 +147,8 @@ public final class MemberFixture implements AutoCloseable {
                 consensus::view, consensus::addEventSink, consensus.pins(), readers),
             memory(),
             tokens,
-            stats);
+            stats,
+            /* auditLog= */ null);
     PasswordHasher passwords = new PasswordHasher(logins, 4);
     this.administration =
         new ServiceFactory.Administration(

@@ -20,6 +20,7 @@ import io.mooring.net.grpc.LargeRequests;
 import io.mooring.net.grpc.LeaderGate;
 import io.mooring.net.grpc.LearnerGuard;
 import io.vertx.core.Vertx;
+import io.vertx.core.net.SocketAddress;
 import io.vertx.core.transport.Transport;
 import io.vertx.ext.web.Router;
 import java.util.EnumMap;
@@ -45,7 +46,7 @@ public final class WireFixture implements AutoCloseable {
   public final MemoryAccount decodedMemory = new MemoryAccount(32 << 20);
 
   private final Vertx vertx;
-  private final GrpcStats stats = new GrpcStats();
+  private final GrpcStats stats = new GrpcStats(/* timed= */ false);
   final ClientConnections connections;
   private final ClientServer server;
   private final ManagedChannel channel;
@@ -85,7 +86,7 @@ public final class WireFixture implements AutoCloseable {
     server =
         ClientServer.start(
                 vertx,
-                List.of(ClientListener.of("127.0.0.1", 0)),
+                List.of(listener("127.0.0.1", 0)),
                 loops,
                 connections,
                 loop -> {
@@ -107,7 +108,9 @@ public final class WireFixture implements AutoCloseable {
                             new JsonGateway(handler.calls(), gatewayMemory, () -> false)
                                 .addTo(router);
                             pagesOf.accept(router, loop);
-                          }));
+                          }),
+                      Map.of(),
+                      () -> {});
                 })
             .toCompletionStage()
             .toCompletableFuture()
@@ -185,5 +188,17 @@ public final class WireFixture implements AutoCloseable {
     channel.shutdownNow();
     server.stop().toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
     vertx.close().toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
+  }
+
+  /** Returns a listener with the default limits, for plain connections. */
+  private static ClientListener listener(String host, int port) {
+    return new ClientListener(
+        SocketAddress.inetSocketAddress(port, host),
+        ClientListener.Traffic.ALL,
+        Limits.STREAMS_PER_CONNECTION,
+        Resources.PROCESS.streamWindowBytes(),
+        null,
+        false,
+        "");
   }
 }

@@ -1,6 +1,5 @@
 package io.mooring.api.storage.tree;
 
-import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -18,8 +17,8 @@ public final class PersistentTree<V> implements TreeReader<V> {
   private static final PersistentTree<Object> EMPTY =
       new PersistentTree<>(new TreeNode.Leaf(new Object()), 1);
 
-  private final TreeNode root;
-  private final int height;
+  final TreeNode root;
+  final int height;
 
   PersistentTree(TreeNode root, int height) {
     this.root = root;
@@ -92,50 +91,5 @@ public final class PersistentTree<V> implements TreeReader<V> {
   /** An editor that starts with the content of this tree. For one thread. */
   public TreeEditor<V> edit() {
     return new TreeEditor<>(root, height);
-  }
-
-  /**
-   * Checks the invariants of all nodes, for tests.
-   *
-   * @param leafCount receives the number of leaves at index 0
-   * @return the number of entries
-   */
-  long validate(int[] leafCount) {
-    long entries = validate(root, 1, null, null, leafCount);
-    if (entries != size()) {
-      throw new IllegalStateException("size " + size() + " but entries " + entries);
-    }
-    return entries;
-  }
-
-  private long validate(
-      TreeNode node, int depth, byte @Nullable [] low, byte @Nullable [] high, int[] leafCount) {
-    boolean leaf = node instanceof TreeNode.Leaf;
-    if (leaf != (depth == height) || (node.count == 0 && node != root)) {
-      throw new IllegalStateException("depth " + depth + " of " + height + ", " + node.count);
-    }
-    for (int i = leaf ? 0 : 1; i < node.count; i++) {
-      byte[] lower = i == 0 || (!leaf && i == 1) ? low : node.keys[i - 1];
-      boolean ascending =
-          lower == null || Arrays.compareUnsigned(lower, node.keys[i]) < (i == 0 ? 1 : 0);
-      if (!ascending || (high != null && Arrays.compareUnsigned(node.keys[i], high) >= 0)) {
-        throw new IllegalStateException("order broken at " + i + " of " + node.count);
-      }
-    }
-    if (leaf) {
-      leafCount[0]++;
-      return node.count;
-    }
-    TreeNode.Branch branch = (TreeNode.Branch) node;
-    long entries = 0;
-    for (int i = 0; i < branch.count; i++) {
-      byte[] childLow = i == 0 ? low : branch.keys[i];
-      byte[] childHigh = i + 1 < branch.count ? branch.keys[i + 1] : high;
-      entries += validate(branch.child(i), depth + 1, childLow, childHigh, leafCount);
-    }
-    if (entries != branch.size) {
-      throw new IllegalStateException("branch size " + branch.size + ", below " + entries);
-    }
-    return entries;
   }
 }

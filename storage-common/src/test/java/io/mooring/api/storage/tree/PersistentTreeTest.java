@@ -60,9 +60,9 @@ class PersistentTreeTest {
 
       values.forEach(value -> model.remove(value, value));
       PersistentTree<byte[]> after = editor.freeze();
-      assertThat(after.validate(new int[1])).isEqualTo(model.size());
+      assertThat(validate(after, new int[1])).isEqualTo(model.size());
       model.forEach((key, value) -> assertThat(after.get(key)).isSameAs(value));
-      assertThat(before.validate(new int[1])).isEqualTo(sizeBefore);
+      assertThat(validate(before, new int[1])).isEqualTo(sizeBefore);
     }
   }
 
@@ -242,7 +242,40 @@ class PersistentTreeTest {
   }
 
   /** Checks the invariants of every node, and returns the number of entries. */
-  private static long validate(PersistentTree<Integer> tree, int[] leaves) {
-    return tree.validate(leaves);
+  private static long validate(PersistentTree<?> tree, int[] leaves) {
+    long entries = validate(tree, tree.root, 1, null, null, leaves);
+    assertThat(entries).isEqualTo(tree.size());
+    return entries;
+  }
+
+  private static long validate(
+      PersistentTree<?> tree, TreeNode node, int depth, byte[] low, byte[] high, int[] leafCount) {
+    boolean leaf = node instanceof TreeNode.Leaf;
+    if (leaf != (depth == tree.height) || (node.count == 0 && node != tree.root)) {
+      throw new IllegalStateException("depth " + depth + " of " + tree.height + ", " + node.count);
+    }
+    for (int i = leaf ? 0 : 1; i < node.count; i++) {
+      byte[] lower = i == 0 || (!leaf && i == 1) ? low : node.keys[i - 1];
+      boolean ascending =
+          lower == null || Arrays.compareUnsigned(lower, node.keys[i]) < (i == 0 ? 1 : 0);
+      if (!ascending || (high != null && Arrays.compareUnsigned(node.keys[i], high) >= 0)) {
+        throw new IllegalStateException("order broken at " + i + " of " + node.count);
+      }
+    }
+    if (leaf) {
+      leafCount[0]++;
+      return node.count;
+    }
+    TreeNode.Branch branch = (TreeNode.Branch) node;
+    long entries = 0;
+    for (int i = 0; i < branch.count; i++) {
+      byte[] childLow = i == 0 ? low : branch.keys[i];
+      byte[] childHigh = i + 1 < branch.count ? branch.keys[i + 1] : high;
+      entries += validate(tree, branch.child(i), depth + 1, childLow, childHigh, leafCount);
+    }
+    if (entries != branch.size) {
+      throw new IllegalStateException("branch size " + branch.size + ", below " + entries);
+    }
+    return entries;
   }
 }

@@ -362,7 +362,8 @@ final class Incarnation {
             new SimpleTokens(
                 ledger.account(MemoryUse.TOKENS), raft, Long.MAX_VALUE, clientLoop::nowNs),
             // Faults cause thousands of slow requests, and test logs have no size limit.
-            new ServiceStats(new SlowRequests(Long.MAX_VALUE, Long.MAX_VALUE)));
+            new ServiceStats(new SlowRequests(Long.MAX_VALUE, Long.MAX_VALUE)),
+            /* auditLog= */ null);
     ServiceFactory.Core core = services.core(clientLoop);
     proposer = core.proposer();
     kv = core.kv();

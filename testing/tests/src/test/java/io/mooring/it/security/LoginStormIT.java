@@ -124,7 +124,12 @@ class LoginStormIT {
                     1,
                     accounts.consensus,
                     task -> false,
-                    new ClusterCapacity(1, ClusterCapacity.UNLIMITED, accounts.consensus::view),
+                    new ClusterCapacity(
+                        1,
+                        ClusterCapacity.UNLIMITED,
+                        () -> ClusterCapacity.UNLIMITED,
+                        SpaceQuota.NONE,
+                        accounts.consensus::view),
                     SpaceQuota.NONE,
                     new MemoryAccount(64 << 20),
                     () -> false),
