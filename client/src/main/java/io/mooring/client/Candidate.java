@@ -1,5 +1,6 @@
 package io.mooring.client;
 
+import io.mooring.api.util.Threads;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.internal.Loop;
 import io.mooring.client.internal.Transport;
@@ -148,8 +149,7 @@ public final class Candidate implements AutoCloseable {
       resign(granted, null);
       return;
     }
-    Thread thread = new Thread(() -> run(granted, leadership), "mooring-client-leader");
-    thread.setDaemon(true);
+    Thread thread = Threads.daemon("mooring-client-leader", () -> run(granted, leadership));
     runner = thread;
     try {
       thread.start();

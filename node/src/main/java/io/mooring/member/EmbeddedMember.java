@@ -2,6 +2,7 @@ package io.mooring.member;
 
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.UpdateMember;
+import io.mooring.api.util.Threads;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.Resources;
 import io.mooring.base.StartException;
@@ -229,7 +230,7 @@ public final class EmbeddedMember {
       failure = e;
     }
     if (warmUp != null) {
-      join(warmUp);
+      Threads.joinUninterruptibly(warmUp);
     }
     opened.complete(null);
     if (failure == null && state.compareAndSet(State.STARTING, State.RUNNING)) {
@@ -414,23 +415,8 @@ public final class EmbeddedMember {
 
   private End awaitEnd() {
     End end = ended.join();
-    join(end.thread);
+    Threads.joinUninterruptibly(end.thread);
     return end;
-  }
-
-  /** Waits for a thread that is about to end, whether or not this one is interrupted. */
-  private static void join(Thread thread) {
-    boolean interrupted = false;
-    while (thread.isAlive()) {
-      try {
-        thread.join();
-      } catch (InterruptedException e) {
-        interrupted = true;
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   private void deleteTemporary() {

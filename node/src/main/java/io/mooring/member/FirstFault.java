@@ -1,5 +1,6 @@
 package io.mooring.member;
 
+import io.mooring.api.util.Threads;
 import io.mooring.base.IoReason;
 import io.mooring.base.StartException;
 import io.mooring.damage.Damage;
@@ -74,8 +75,8 @@ final class FirstFault implements FatalHandler {
         new CompletableFuture<Void>()
             .completeOnTimeout(null, RECORD_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     recorded.getAndSet(done).join();
-    Thread writer = new Thread(() -> write(locked, failure, done), host.threadPrefix() + "fault");
-    writer.setDaemon(true);
+    Thread writer =
+        Threads.daemon(host.threadPrefix() + "fault", () -> write(locked, failure, done));
     writer.start();
     done.join();
   }

@@ -1,5 +1,6 @@
 package io.mooring.member;
 
+import io.mooring.api.util.Threads;
 import io.mooring.apply.Prefetcher;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Futures;
@@ -150,8 +151,7 @@ public final class Loops {
             TimeUnit.MINUTES,
             queue,
             task -> {
-              Thread thread = new Thread(task, name);
-              thread.setDaemon(true);
+              Thread thread = Threads.daemon(name, task);
               thread.setUncaughtExceptionHandler((failed, cause) -> fatal.fatal(name, cause));
               return thread;
             },

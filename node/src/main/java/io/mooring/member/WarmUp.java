@@ -1,5 +1,6 @@
 package io.mooring.member;
 
+import io.mooring.api.util.Threads;
 import io.mooring.base.Check;
 import io.mooring.member.datadir.Engines;
 import io.mooring.metrics.Registrar;
@@ -23,8 +24,7 @@ public final class WarmUp {
    *     initializes it
    */
   public static Thread begin(String engine, String threadName, CompletableFuture<?> logging) {
-    Thread thread = new Thread(() -> load(engine, logging), threadName);
-    thread.setDaemon(true);
+    Thread thread = Threads.daemon(threadName, () -> load(engine, logging));
     thread.start();
     return thread;
   }

@@ -83,6 +83,18 @@ public final class FileOps {
     delete(directory);
   }
 
+  /** Returns the names of a directory's entries, in no particular order. */
+  public static List<String> names(Path directory) throws IOException {
+    return list(directory).stream().map(entry -> entry.getFileName().toString()).toList();
+  }
+
+  /** Returns a directory's entries, in no particular order. */
+  public static List<Path> list(Path directory) throws IOException {
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries.toList();
+    }
+  }
+
   static List<Path> contentDeepestFirst(Path directory) throws IOException {
     try (Stream<Path> all = Files.walk(directory)) {
       return all.skip(1).sorted(Comparator.reverseOrder()).toList();

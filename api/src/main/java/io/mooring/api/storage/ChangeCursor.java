@@ -1,6 +1,6 @@
 package io.mooring.api.storage;
 
-import java.nio.ByteBuffer;
+import io.mooring.api.util.Buffers;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,10 +29,7 @@ public interface ChangeCursor extends VersionCursor {
    * @param reader the reader that opened this cursor; the earlier revision must be readable
    */
   default byte @Nullable [] previousPayload(VersionReader reader) {
-    ByteBuffer borrowed = key();
-    byte[] key = new byte[borrowed.remaining()];
-    borrowed.get(borrowed.position(), key);
-    Version previous = reader.get(key, modRevision() - 1, true);
+    Version previous = reader.get(Buffers.toArray(key()), modRevision() - 1, true);
     return previous == null ? null : previous.payload();
   }
 }

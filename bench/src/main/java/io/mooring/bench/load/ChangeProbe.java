@@ -1,5 +1,6 @@
 package io.mooring.bench.load;
 
+import io.mooring.api.util.Threads;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.support.Waits;
@@ -58,8 +59,7 @@ public final class ChangeProbe implements AutoCloseable {
     // With HTTP/1.0 the body is not cut into chunks.
     String request = "GET /catalogue/v1/watch HTTP/1.0\r\nHost: " + server.host() + "\r\n\r\n";
     stream.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-    Thread reader = new Thread(this::readLines, "catalogue-watch");
-    reader.setDaemon(true);
+    Thread reader = Threads.daemon("catalogue-watch", this::readLines);
     reader.start();
     awaitLine("\"progress\"");
   }

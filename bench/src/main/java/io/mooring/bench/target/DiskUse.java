@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * What the members of a target take on the disk, all together. NaN where the size of a mapped file
@@ -78,9 +77,9 @@ public record DiskUse(double totalBytes, double engineBytes, double logBytes) {
   private static List<Path> find(List<Path> dataDirectories, String name) throws IOException {
     List<Path> found = new ArrayList<>();
     for (Path directory : dataDirectories) {
-      try (Stream<Path> entries = Files.list(directory.resolve("member"))) {
-        entries.filter(it -> String.valueOf(it.getFileName()).matches(name)).forEach(found::add);
-      }
+      FileOps.list(directory.resolve("member")).stream()
+          .filter(it -> String.valueOf(it.getFileName()).matches(name))
+          .forEach(found::add);
     }
     return found;
   }

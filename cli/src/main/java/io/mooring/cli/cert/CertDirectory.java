@@ -1,6 +1,7 @@
 package io.mooring.cli.cert;
 
 import io.mooring.api.os.FileModes;
+import io.mooring.api.os.FileOps;
 import io.mooring.base.StartException;
 import io.mooring.net.tls.CertificateAuthority;
 import io.mooring.net.tls.CertifiedKey;
@@ -53,9 +54,7 @@ record CertDirectory(Path root, Path cas) {
     if (!Files.isDirectory(directory)) {
       return List.of();
     }
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.sorted().toList();
-    }
+    return FileOps.list(directory).stream().sorted().toList();
   }
 
   Path caCertificate(String ca) {

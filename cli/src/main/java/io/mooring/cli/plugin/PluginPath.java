@@ -1,5 +1,6 @@
 package io.mooring.cli.plugin;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.base.StartException;
 import io.mooring.member.datadir.Engines;
 import java.io.File;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Finds the plug-ins: the entries of {@code MOORING_CLASSPATH}, then the jars of the plug-in
@@ -80,9 +80,7 @@ final class PluginPath {
   }
 
   private static List<Path> jarsIn(Path directory) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.filter(PluginPath::isJar).sorted().toList();
-    }
+    return FileOps.list(directory).stream().filter(PluginPath::isJar).sorted().toList();
   }
 
   /** Hidden files are those of editors, of macOS, and of copies that are not complete. */

@@ -1,5 +1,6 @@
 package io.mooring.cli.process;
 
+import io.mooring.api.util.Threads;
 import io.mooring.config.ConfigException;
 import io.mooring.config.NodeConfig.Logs;
 import java.io.IOException;
@@ -49,12 +50,7 @@ public final class LogSettingsWatcher {
   /** Looks at the file until the process ends. */
   public void start() {
     var unused =
-        Executors.newSingleThreadScheduledExecutor(
-                task -> {
-                  Thread thread = new Thread(task, "log-settings");
-                  thread.setDaemon(true);
-                  return thread;
-                })
+        Executors.newSingleThreadScheduledExecutor(task -> Threads.daemon("log-settings", task))
             .scheduleWithFixedDelay(
                 this::check, INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
   }

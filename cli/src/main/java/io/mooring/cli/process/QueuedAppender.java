@@ -1,5 +1,6 @@
 package io.mooring.cli.process;
 
+import io.mooring.api.util.Threads;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -46,17 +47,11 @@ final class QueuedAppender extends AbstractAppender {
           0,
           TimeUnit.SECONDS,
           new ArrayBlockingQueue<>(CAPACITY_LINES + RESERVED_LINES),
-          QueuedAppender::newThread);
+          task -> Threads.daemon("log-output", task));
 
   QueuedAppender(Appender output) {
     super(output.getName(), null, output.getLayout(), true, Property.EMPTY_ARRAY);
     this.output = output;
-  }
-
-  private static Thread newThread(Runnable task) {
-    Thread thread = new Thread(task, "log-output");
-    thread.setDaemon(true);
-    return thread;
   }
 
   @Override

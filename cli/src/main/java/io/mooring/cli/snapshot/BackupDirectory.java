@@ -1,5 +1,6 @@
 package io.mooring.cli.snapshot;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.backup.BackupFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +17,6 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Decides which backups a new one displaces, in a directory that may also hold those of other
@@ -120,12 +120,10 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
         Pattern.compile(
             String.format(Locale.ROOT, "mooring-%x-(\\d{8}T\\d{6}Z)-r(\\d{1,18})\\.db", clusterId));
     List<Backup> backups = new ArrayList<>();
-    try (Stream<Path> files = Files.list(path)) {
-      for (Path file : files.toList()) {
-        Matcher name = names.matcher(String.valueOf(file.getFileName()));
-        if (name.matches() && Files.isRegularFile(file)) {
-          backups.add(new Backup(file, name.group(1), Long.parseLong(name.group(2))));
-        }
+    for (Path file : FileOps.list(path)) {
+      Matcher name = names.matcher(String.valueOf(file.getFileName()));
+      if (name.matches() && Files.isRegularFile(file)) {
+        backups.add(new Backup(file, name.group(1), Long.parseLong(name.group(2))));
       }
     }
     return backups;

@@ -1,5 +1,6 @@
 package io.mooring.client.internal;
 
+import io.mooring.api.util.Threads;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -106,8 +107,7 @@ final class CallbackPool implements Executor {
   }
 
   private static Thread start(Runnable body, String name) {
-    Thread thread = new Thread(body, name);
-    thread.setDaemon(true);
+    Thread thread = Threads.daemon(name, body);
     thread.start();
     return thread;
   }

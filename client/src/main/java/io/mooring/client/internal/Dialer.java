@@ -1,5 +1,6 @@
 package io.mooring.client.internal;
 
+import io.mooring.api.util.Threads;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.http.Http2Settings;
@@ -110,9 +111,7 @@ final class Dialer {
             loop.execute(() -> lookup.fail(e));
           }
         };
-    Thread thread = new Thread(blocking, "mooring-client-dialer");
-    thread.setDaemon(true);
-    thread.start();
+    Threads.daemon("mooring-client-dialer", blocking).start();
     return lookup.future();
   }
 

@@ -2,6 +2,7 @@ package io.mooring.client.internal;
 
 import io.mooring.api.etcdserverpb.SnapshotRequest;
 import io.mooring.api.etcdserverpb.SnapshotResponse;
+import io.mooring.api.util.Digests;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
 import java.io.IOException;
@@ -9,7 +10,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.security.DigestException;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -59,11 +59,7 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
     mailbox = transport.newMailbox();
     stream = new Stream<>(Rpc.SNAPSHOT, SnapshotRequest.getDefaultInstance(), this);
     stream.bind(transport);
-    try {
-      digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
+    digest = Digests.sha256();
   }
 
   /**

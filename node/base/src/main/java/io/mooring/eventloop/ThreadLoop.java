@@ -1,5 +1,6 @@
 package io.mooring.eventloop;
 
+import io.mooring.api.util.Threads;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -31,8 +32,7 @@ public final class ThreadLoop implements Loop, AutoCloseable {
   /** Starts the thread. */
   public ThreadLoop(String name, FatalHandler fatal) {
     this.fatal = fatal;
-    this.thread = new Thread(this::run, name);
-    thread.setDaemon(true);
+    this.thread = Threads.daemon(name, this::run);
     thread.start();
   }
 

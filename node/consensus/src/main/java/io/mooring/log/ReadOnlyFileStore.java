@@ -1,17 +1,16 @@
 package io.mooring.log;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.base.FileStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 
 /**
  * A read-only view of a log directory. Opening a log can delete files and overwrite a torn tail
@@ -33,12 +32,7 @@ public final class ReadOnlyFileStore implements FileStore {
 
   @Override
   public List<String> list() throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files
-          .map(file -> file.getFileName().toString())
-          .filter(name -> !deleted.contains(name))
-          .toList();
-    }
+    return FileOps.names(directory).stream().filter(name -> !deleted.contains(name)).toList();
   }
 
   @Override

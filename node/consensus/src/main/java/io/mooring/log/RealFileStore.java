@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * A directory on disk whose files have mode 0600 (S17). A new directory is created with mode 0700.
@@ -44,9 +43,7 @@ public final class RealFileStore implements FileStore {
 
   @Override
   public List<String> list() throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.map(file -> file.getFileName().toString()).toList();
-    }
+    return FileOps.names(directory);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.mooring.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.util.Digests;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
 import io.mooring.read.ReaderPool;
@@ -15,8 +16,6 @@ import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -174,10 +173,6 @@ public final class Assets {
   }
 
   private static String sha256(byte[] bytes) {
-    try {
-      return Base64.getEncoder().encodeToString(MessageDigest.getInstance("SHA-256").digest(bytes));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JVM has SHA-256", e);
-    }
+    return Base64.getEncoder().encodeToString(Digests.sha256().digest(bytes));
   }
 }

@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.mooring.api.os.FileModes;
+import io.mooring.api.util.Threads;
 import io.mooring.base.IoReason;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.StartException;
@@ -81,8 +82,7 @@ public final class AuditFile implements AutoCloseable {
     this.path = path;
     this.memory = memory;
     this.unixMillis = unixMillis;
-    this.writer = new Thread(this::writeUntilClosed, threadName);
-    writer.setDaemon(true);
+    this.writer = Threads.daemon(threadName, this::writeUntilClosed);
   }
 
   /**

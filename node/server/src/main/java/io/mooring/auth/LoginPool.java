@@ -2,6 +2,7 @@ package io.mooring.auth;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
+import io.mooring.api.util.Threads;
 import io.mooring.base.BackPressure;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
@@ -133,8 +134,7 @@ public final class LoginPool implements AutoCloseable {
 
   @SuppressWarnings("ThreadPriorityCheck") // Best effort; Linux mostly ignores it.
   private static Thread thread(String name, Runnable task) {
-    Thread thread = new Thread(task, name);
-    thread.setDaemon(true);
+    Thread thread = Threads.daemon(name, task);
     thread.setPriority(Thread.MIN_PRIORITY);
     return thread;
   }

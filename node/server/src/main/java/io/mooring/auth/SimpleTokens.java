@@ -8,6 +8,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.IssueToken;
 import io.mooring.api.internalpb.IssuedToken;
 import io.mooring.api.internalpb.UserRecord;
+import io.mooring.api.util.Digests;
 import io.mooring.base.Check;
 import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
@@ -18,7 +19,6 @@ import io.mooring.raft.Consensus;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Iterator;
 import java.util.Map;
@@ -56,7 +56,7 @@ public final class SimpleTokens implements Tokens {
   static final int SESSION_BYTES = 320;
 
   /** Cloned for each token, which is faster than looking up the algorithm. */
-  private static final MessageDigest SHA256 = sha256();
+  private static final MessageDigest SHA256 = Digests.sha256();
 
   private final Consensus consensus;
   private final long ttlNs;
@@ -250,14 +250,6 @@ public final class SimpleTokens implements Tokens {
       return ByteString.copyFrom(sha256.digest(secret.getBytes(StandardCharsets.UTF_8)));
     } catch (CloneNotSupportedException e) {
       throw new IllegalStateException(e); // Every JDK's digests are cloneable.
-    }
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e); // Every JDK has SHA-256.
     }
   }
 }

@@ -13,7 +13,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -104,8 +103,8 @@ public final class EngineGenerations implements EngineDirectories {
 
   /** Returns the size of the live engine's files. To be called before the engine is open. */
   public long liveBytes() throws IOException {
-    try (Stream<Path> files = Files.list(live())) {
-      return files.mapToLong(file -> file.toFile().length()).sum();
+    try {
+      return FileOps.list(live()).stream().mapToLong(file -> file.toFile().length()).sum();
     } catch (NoSuchFileException missing) {
       return 0; // opening the engine reports it
     }
@@ -294,12 +293,7 @@ public final class EngineGenerations implements EngineDirectories {
   }
 
   private List<String> names() throws IOException {
-    try (Stream<Path> files = Files.list(member)) {
-      return files
-          .map(file -> file.getFileName().toString())
-          .filter(name -> NAME.matcher(name).matches())
-          .toList();
-    }
+    return FileOps.names(member).stream().filter(name -> NAME.matcher(name).matches()).toList();
   }
 
   private static long number(String name) {

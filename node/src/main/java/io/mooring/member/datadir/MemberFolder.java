@@ -1,12 +1,12 @@
 package io.mooring.member.datadir;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,10 +74,10 @@ public final class MemberFolder {
     if (!Files.isDirectory(member)) {
       return false;
     }
-    try (Stream<Path> entries = Files.list(member)) {
-      return entries.anyMatch(
-          entry -> OWN_ENTRY.matcher(entry.getFileName().toString()).matches() && !isEmpty(entry));
-    }
+    return FileOps.list(member).stream()
+        .anyMatch(
+            entry ->
+                OWN_ENTRY.matcher(entry.getFileName().toString()).matches() && !isEmpty(entry));
   }
 
   /** An installer may have created a directory for the log in advance. */

@@ -1,5 +1,6 @@
 package io.mooring.backup;
 
+import io.mooring.api.util.Digests;
 import io.mooring.backup.bolt.BoltException;
 import io.mooring.backup.bolt.BoltReader;
 import java.io.IOException;
@@ -9,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
@@ -47,7 +47,7 @@ public final class BackupFile {
   /** Computes the SHA-256 of a database. The hash behind it, if there is one, does not count. */
   public static byte[] digest(Path file) throws IOException {
     long size = Files.size(file);
-    MessageDigest digest = sha256();
+    MessageDigest digest = Digests.sha256();
     try (InputStream in = Files.newInputStream(file)) {
       byte[] buffer = new byte[READ_BYTES];
       long left = hasHash(size) ? size - HASH_BYTES : size;
@@ -104,14 +104,6 @@ public final class BackupFile {
       return "all pages are well-formed, so a key, a value or the hash itself was modified";
     } catch (BoltException e) {
       return String.valueOf(e.getMessage());
-    }
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
     }
   }
 }

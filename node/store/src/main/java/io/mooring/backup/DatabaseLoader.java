@@ -18,6 +18,7 @@ import io.mooring.api.storage.Table;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.WriteBatch;
+import io.mooring.api.util.Buffers;
 import io.mooring.backup.bolt.BoltReader;
 import io.mooring.base.Check;
 import io.mooring.machine.auth.AuthTable;
@@ -196,7 +197,7 @@ public final class DatabaseLoader {
 
   private void loadAuth() throws IOException {
     Map<String, byte[]> values = new HashMap<>();
-    database.read("auth", (key, value) -> values.put(Metadata.text(key), Metadata.bytes(value)));
+    database.read("auth", (key, value) -> values.put(Metadata.text(key), Buffers.toArray(value)));
     byte[] enabled = values.getOrDefault("authEnabled", NOTHING);
     byte[] revision = values.getOrDefault("authRevision", NOTHING);
     AuthState state =
@@ -216,14 +217,14 @@ public final class DatabaseLoader {
                   .setUser(user)
                   .setCredentialRevision(state.getRevision())
                   .build();
-          row(Table.AUTH_USER, Metadata.bytes(name), stored.toByteArray());
+          row(Table.AUTH_USER, Buffers.toArray(name), stored.toByteArray());
         });
     database.read(
         "authRoles",
         (name, value) ->
             row(
                 Table.AUTH_ROLE,
-                Metadata.bytes(name),
+                Buffers.toArray(name),
                 parse("authRoles", value, Role::parseFrom).toByteArray()));
   }
 
@@ -236,7 +237,7 @@ public final class DatabaseLoader {
         VersionCursor at = loaded.range(new byte[] {0}, null, Long.MAX_VALUE)) {
       while (at.next()) {
         if (leases.contains(at.leaseId())) {
-          byte[] row = LeaseRows.attachment(at.leaseId(), Metadata.bytes(at.key()));
+          byte[] row = LeaseRows.attachment(at.leaseId(), Buffers.toArray(at.key()));
           batch().tablePut(Table.LEASE_KEY, row, LeaseRows.nothing());
           openBytes += CHANGE_BYTES + row.length;
           if (openBytes > BATCH_BYTES) {
@@ -316,7 +317,7 @@ public final class DatabaseLoader {
 
   private static <T> T parse(String bucket, ByteBuffer bytes, Parser<T> parser) throws IOException {
     try {
-      return parser.parse(Metadata.bytes(bytes));
+      return parser.parse(Buffers.toArray(bytes));
     } catch (InvalidProtocolBufferException e) {
       throw BoltReader.damaged("an entry of bucket " + bucket + ": " + e.getMessage());
     }

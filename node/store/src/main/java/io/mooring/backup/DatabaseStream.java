@@ -1,6 +1,7 @@
 package io.mooring.backup;
 
 import io.mooring.api.etcdserverpb.SnapshotResponse;
+import io.mooring.api.util.Digests;
 import io.mooring.backup.bolt.BoltSize;
 import io.mooring.backup.bolt.BoltSizer;
 import io.mooring.backup.bolt.BoltWriter;
@@ -9,7 +10,6 @@ import io.mooring.base.WireBuffer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +36,7 @@ final class DatabaseStream implements AutoCloseable {
   private final EtcdDatabase database;
   private final byte[] version;
   private final ArrayDeque<Chunk> chunks = new ArrayDeque<>();
-  private final MessageDigest digest = newDigest();
+  private final MessageDigest digest = Digests.sha256();
   private final BoltSizer sizer = new BoltSizer();
 
   /** The first passage; null after it. */
@@ -155,14 +155,6 @@ final class DatabaseStream implements AutoCloseable {
 
   private void endMessage(WireBuffer message) {
     message.bytesField(SnapshotResponse.VERSION_FIELD_NUMBER, version);
-  }
-
-  private static MessageDigest newDigest() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every Java platform has SHA-256", e);
-    }
   }
 
   private final class Sizes implements EtcdDatabase.Sink {

@@ -1,5 +1,6 @@
 package io.mooring.backup;
 
+import io.mooring.api.util.Buffers;
 import io.mooring.backup.bolt.BoltReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -22,7 +23,7 @@ record Metadata(long finishedCompaction, long compactRevision, String storageVer
 
   static Metadata read(BoltReader database) throws IOException {
     Map<String, byte[]> values = new HashMap<>();
-    database.read("meta", (key, value) -> values.put(text(key), bytes(value)));
+    database.read("meta", (key, value) -> values.put(text(key), Buffers.toArray(value)));
     long finished = revision(values.get("finishedCompactRev"));
     long scheduled = revision(values.get("scheduledCompactRev"));
     byte[] version = values.getOrDefault("storageVersion", new byte[0]);
@@ -50,14 +51,8 @@ record Metadata(long finishedCompaction, long compactRevision, String storageVer
     }
   }
 
-  static byte[] bytes(ByteBuffer source) {
-    byte[] copy = new byte[source.remaining()];
-    source.get(source.position(), copy);
-    return copy;
-  }
-
   static String text(ByteBuffer source) {
-    return new String(bytes(source), StandardCharsets.UTF_8);
+    return new String(Buffers.toArray(source), StandardCharsets.UTF_8);
   }
 
   private static long revision(byte @Nullable [] value) throws IOException {

@@ -5,6 +5,7 @@ import io.mooring.api.authpb.User;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.util.Buffers;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
 import io.mooring.machine.View;
@@ -133,9 +134,7 @@ final class SmallBuckets {
     meta.put(text("consistent_index"), number(view.appliedIndex()));
     meta.put(text("term"), number(view.appliedTerm()));
     if (view.compactRevision() >= 0) {
-      ByteBuffer stored = new StoredEntry().revision(view.compactRevision(), 0);
-      byte[] revision = new byte[stored.remaining()];
-      stored.get(revision);
+      byte[] revision = Buffers.toArray(new StoredEntry().revision(view.compactRevision(), 0));
       meta.put(text("finishedCompactRev"), revision);
       meta.put(text("scheduledCompactRev"), revision);
     }

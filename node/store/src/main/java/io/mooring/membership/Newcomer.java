@@ -2,9 +2,8 @@ package io.mooring.membership;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.util.Digests;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -74,11 +73,6 @@ public record Newcomer(
   }
 
   private static ByteString digest(String text) {
-    try {
-      return ByteString.copyFrom(
-          MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    return ByteString.copyFrom(Digests.sha256().digest(text.getBytes(StandardCharsets.UTF_8)));
   }
 }

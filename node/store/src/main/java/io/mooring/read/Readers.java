@@ -1,6 +1,7 @@
 package io.mooring.read;
 
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.util.Threads;
 import io.mooring.base.MemoryAccount;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -61,11 +62,7 @@ public final class Readers implements ReaderPool.Reporting, AutoCloseable {
         COLD_IDLE_SECONDS,
         TimeUnit.SECONDS,
         new LinkedBlockingQueue<>(),
-        task -> {
-          Thread thread = new Thread(task, name + next.getAndIncrement());
-          thread.setDaemon(true);
-          return thread;
-        });
+        task -> Threads.daemon(name + next.getAndIncrement(), task));
   }
 
   @Override

@@ -7,7 +7,6 @@ import io.mooring.api.storage.Table;
 import io.mooring.api.storage.TableCursor;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.verify.StoreDamage;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -24,13 +23,6 @@ final class CopyTarget {
 
   CopyTarget(MvccEngine engine) {
     this.engine = engine;
-  }
-
-  /** Copies a buffer that a cursor has lent. */
-  static byte[] bytesOf(ByteBuffer borrowed) {
-    byte[] bytes = new byte[borrowed.remaining()];
-    borrowed.get(borrowed.position(), bytes);
-    return bytes;
   }
 
   /** Returns the open batch, for a record of some size. */

@@ -5,6 +5,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionCursor.Step;
+import io.mooring.api.util.Buffers;
 import io.mooring.backup.RevisionSorter;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.verify.StoreDamage;
@@ -70,7 +71,7 @@ final class OldVersions implements AutoCloseable {
           take(at);
         }
         if (++walked == STEP_KEYS || target.isBatchFull()) {
-          fromKey = KeyRange.successor(CopyTarget.bytesOf(at.key()));
+          fromKey = KeyRange.successor(Buffers.toArray(at.key()));
           return true;
         }
       }
@@ -83,8 +84,8 @@ final class OldVersions implements AutoCloseable {
       keys.add(at.modRevision(), at.modSub(), at.key());
       return;
     }
-    byte[] key = CopyTarget.bytesOf(at.key());
-    byte[] payload = CopyTarget.bytesOf(at.payload());
+    byte[] key = Buffers.toArray(at.key());
+    byte[] payload = Buffers.toArray(at.payload());
     Revision revision = new Revision(at.modRevision(), at.modSub());
     target
         .batchFor((long) key.length + payload.length)
@@ -96,7 +97,7 @@ final class OldVersions implements AutoCloseable {
     boolean more;
     do {
       main = next.main();
-      byte[] key = CopyTarget.bytesOf(next.body());
+      byte[] key = Buffers.toArray(next.body());
       Version old = source.get(key, compactRevision, true);
       byte[] payload = old == null ? null : old.payload();
       if (old == null || payload == null) {

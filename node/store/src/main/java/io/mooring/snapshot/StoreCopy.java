@@ -7,6 +7,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.util.Buffers;
 import io.mooring.base.Check;
 import io.mooring.verify.CompleteChanges;
 import io.mooring.verify.MovingPin;
@@ -212,11 +213,11 @@ final class StoreCopy implements AutoCloseable {
 
   private void copy(ChangeCursor at) {
     Revision revision = new Revision(at.modRevision(), at.modSub());
-    byte[] key = CopyTarget.bytesOf(at.key());
+    byte[] key = Buffers.toArray(at.key());
     if (at.tombstone()) {
       target.batchFor(key.length).delete(revision, key);
     } else {
-      byte[] payload = CopyTarget.bytesOf(at.payload());
+      byte[] payload = Buffers.toArray(at.payload());
       target
           .batchFor((long) key.length + payload.length)
           .put(revision, key, at.createRevision(), at.version(), at.leaseId(), payload);

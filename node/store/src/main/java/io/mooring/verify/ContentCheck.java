@@ -9,6 +9,7 @@ import io.mooring.api.storage.TableCursor;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionCursor.Step;
+import io.mooring.api.util.Buffers;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.hash.Digest;
 import io.mooring.machine.hash.StateHash;
@@ -176,7 +177,7 @@ final class ContentCheck {
       Snapshot snapshot, long revision, BiConsumer<byte[], VersionCursor> sink) {
     try (VersionCursor at = snapshot.range(fromKey, null, revision)) {
       for (Step step = at.step(); step != Step.END; step = at.step()) {
-        byte[] key = keyOf(at);
+        byte[] key = Buffers.toArray(at.key());
         pass(key);
         int bytes = key.length;
         if (step == Step.VERSION) {
@@ -213,7 +214,7 @@ final class ContentCheck {
     try (ChangeCursor at =
         CompleteChanges.of(snapshot, fromChange, state.revision(), () -> oldest)) {
       while (at.next()) {
-        byte[] key = keyOf(at);
+        byte[] key = Buffers.toArray(at.key());
         int bytes = key.length + at.payload().remaining();
         fromChange = new Revision(at.modRevision(), at.modSub() + 1);
         if (at.modRevision() > oldest) {
@@ -303,12 +304,5 @@ final class ContentCheck {
 
   private static long term(long keyDigest, long createRevision, long version) {
     return Digest.chain(Digest.chain(keyDigest, createRevision), version);
-  }
-
-  private static byte[] keyOf(VersionCursor at) {
-    ByteBuffer borrowed = at.key();
-    byte[] key = new byte[borrowed.remaining()];
-    borrowed.get(borrowed.position(), key);
-    return key;
   }
 }

@@ -5,6 +5,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.util.Buffers;
 import io.mooring.apply.ChangeEvent;
 import io.mooring.apply.RevisionEvents;
 import io.mooring.base.Check;
@@ -118,7 +119,8 @@ final class HistoryReader {
           rows++;
           ByteBuffer key = changes.key();
           boolean withPrevious = prevKv && horizon.hasPreviousOf(currentRevision);
-          if (interest.contains(key) && !add(event(snapshot, changes, copy(key), withPrevious))) {
+          if (interest.contains(key)
+              && !add(event(snapshot, changes, Buffers.toArray(key), withPrevious))) {
             Horizon after = Horizon.of(engine, snapshot, pin);
             return new Slice(from, currentRevision - 1, after, revisions, true);
           }
@@ -150,7 +152,7 @@ final class HistoryReader {
     byte[] previous = prevKv && !creation ? change.previousPayload(snapshot) : null;
     return change.tombstone()
         ? ChangeEvent.delete(key, previous, prevKv)
-        : ChangeEvent.put(key, copy(change.payload()), previous, prevKv);
+        : ChangeEvent.put(key, Buffers.toArray(change.payload()), previous, prevKv);
   }
 
   private void endRevision() {
@@ -160,11 +162,5 @@ final class HistoryReader {
       bytes += currentBytes;
       currentBytes = 0;
     }
-  }
-
-  static byte[] copy(ByteBuffer from) {
-    byte[] to = new byte[from.remaining()];
-    from.get(from.position(), to);
-    return to;
   }
 }

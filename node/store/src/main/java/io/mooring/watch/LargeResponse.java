@@ -5,6 +5,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.util.Buffers;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
 import io.mooring.verify.CompleteChanges;
@@ -115,7 +116,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
             share.revision,
             () -> Horizon.of(engine, snapshot, pin).oldest())) {
       while (sub <= share.lastSub && changes.next()) {
-        byte[] key = HistoryReader.copy(changes.key());
+        byte[] key = Buffers.toArray(changes.key());
         if (watcher.spec().range().contains(key) && watcher.wants(changes.tombstone())) {
           SharedEvent event =
               new SharedEvent(

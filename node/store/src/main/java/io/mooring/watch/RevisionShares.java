@@ -5,6 +5,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.util.Buffers;
 import io.mooring.verify.CompleteChanges;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,7 +95,7 @@ record RevisionShares(Horizon horizon, List<RevisionShares.Share> shares) {
     try (ChangeCursor changes =
         CompleteChanges.of(snapshot, new Revision(revision, 0), revision, oldest)) {
       while (changes.next()) {
-        byte[] key = HistoryReader.copy(changes.key());
+        byte[] key = Buffers.toArray(changes.key());
         matched.clear();
         byRange.visit(key, matched::add);
         if (!matched.isEmpty()) {

@@ -3,6 +3,7 @@ package io.mooring.storage.memory;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineException.Kind;
 import io.mooring.api.storage.EngineListener;
+import io.mooring.api.util.Threads;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +41,7 @@ final class CheckpointWriter {
     this.engine = engine;
     this.files = files;
     this.listener = listener;
-    thread = new Thread(this::run, "mooring-memory-snapshot");
-    thread.setDaemon(true);
+    thread = Threads.daemon("mooring-memory-snapshot", this::run);
   }
 
   /**
@@ -113,17 +113,7 @@ final class CheckpointWriter {
       stopping = true;
       lock.notifyAll();
     }
-    boolean interrupted = false;
-    while (thread.isAlive()) {
-      try {
-        thread.join();
-      } catch (InterruptedException e) {
-        interrupted = true;
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    Threads.joinUninterruptibly(thread);
   }
 
   private void run() {

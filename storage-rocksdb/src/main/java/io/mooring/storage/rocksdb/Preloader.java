@@ -1,6 +1,7 @@
 package io.mooring.storage.rocksdb;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.mooring.api.util.Threads;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -55,8 +56,7 @@ final class Preloader {
   /** Starts a pass, unless one is under way or the rest after the last is not over. Any thread. */
   synchronized void start() {
     if (!closed && loading == null && clock.getAsLong() - restUntilNs >= 0) {
-      loading = new Thread(this::loadAll, "rocksdb-preload");
-      loading.setDaemon(true);
+      loading = Threads.daemon("rocksdb-preload", this::loadAll);
       loading.start();
     }
   }

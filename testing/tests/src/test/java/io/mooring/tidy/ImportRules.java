@@ -122,6 +122,7 @@ final class ImportRules {
       # api
       api.storage.transfer
       api.storage   api.error   api.os
+      api.util
       """;
 
   /** A dialect uses the registry, and etcd's errors and messages. */

@@ -1,5 +1,6 @@
 package io.mooring.api.storage.transfer;
 
+import io.mooring.api.util.Digests;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.Arrays;
@@ -24,7 +25,7 @@ public final class ChunkEncoder {
   }
 
   ChunkEncoder(boolean digested) {
-    this.digest = digested ? TransferFormat.newDigest() : null;
+    this.digest = digested ? Digests.sha256() : null;
   }
 
   /** Returns the first chunk. */

@@ -8,6 +8,7 @@ import io.mooring.api.storage.Table;
 import io.mooring.api.storage.TableCursor;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionCursor.Step;
+import io.mooring.api.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -184,9 +185,7 @@ public abstract sealed class RecordRange {
                   ? addVersion(buffer, TransferFormat.SEED, seeds)
                   : skippedKeys++ < MAX_SKIPPED_KEYS;
           if (!passed) {
-            ByteBuffer key = seeds.key();
-            from = new byte[key.remaining()];
-            key.get(from);
+            from = Buffers.toArray(seeds.key());
             return false;
           }
         }

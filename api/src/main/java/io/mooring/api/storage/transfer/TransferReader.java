@@ -5,6 +5,7 @@ import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Table;
+import io.mooring.api.util.Digests;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -59,7 +60,7 @@ public final class TransferReader implements AutoCloseable {
    */
   public static TransferReader digesting() {
     TransferReader reader = verifying();
-    reader.digest = TransferFormat.newDigest();
+    reader.digest = Digests.sha256();
     return reader;
   }
 
@@ -176,7 +177,7 @@ public final class TransferReader implements AutoCloseable {
     }
     if (magic == TransferFormat.DIGESTED_MAGIC) {
       endsWithDigest = true;
-      digest = TransferFormat.newDigest();
+      digest = Digests.sha256();
     }
   }
 

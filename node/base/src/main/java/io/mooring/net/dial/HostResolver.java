@@ -1,5 +1,6 @@
 package io.mooring.net.dial;
 
+import io.mooring.api.util.Threads;
 import io.netty.util.NetUtil;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -56,11 +57,7 @@ public final class HostResolver {
           0, // no idle thread may outlive an embedded member
           TimeUnit.SECONDS,
           new SynchronousQueue<>(),
-          task -> {
-            Thread thread = new Thread(task, "resolver");
-            thread.setDaemon(true);
-            return thread;
-          });
+          task -> Threads.daemon("resolver", task));
 
   /** Returns a resolver like {@link #SYSTEM}, but with its own limit on concurrent lookups. */
   public static HostResolver ofSystem() {

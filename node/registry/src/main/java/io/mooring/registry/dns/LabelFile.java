@@ -2,6 +2,7 @@ package io.mooring.registry.dns;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.mooring.api.util.Threads;
 import io.mooring.base.StartException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -67,13 +68,7 @@ public final class LabelFile implements AutoCloseable {
     read();
     this.thread =
         new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread made = new Thread(task, threadName);
-              made.setDaemon(true);
-              return made;
-            },
-            new ThreadPoolExecutor.DiscardPolicy());
+            1, task -> Threads.daemon(threadName, task), new ThreadPoolExecutor.DiscardPolicy());
     thread.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
     thread.allowCoreThreadTimeOut(true);
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);

@@ -8,6 +8,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.internalpb.PasswordsAnswer;
 import io.mooring.api.internalpb.PasswordsRequest;
 import io.mooring.api.internalpb.VerifiedPassword;
+import io.mooring.api.util.Digests;
 import io.mooring.auth.PasswordHasher;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.AuthTable;
@@ -15,7 +16,6 @@ import io.mooring.machine.auth.Caller;
 import io.mooring.raft.Consensus;
 import io.vertx.core.Future;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -222,12 +222,8 @@ public final class PasswordLogins {
   }
 
   private static byte[] digest(ByteString salt, byte[] password) {
-    try {
-      MessageDigest sha = MessageDigest.getInstance("SHA-256");
-      sha.update(salt.asReadOnlyByteBuffer());
-      return sha.digest(password);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JVM has SHA-256", e);
-    }
+    MessageDigest sha = Digests.sha256();
+    sha.update(salt.asReadOnlyByteBuffer());
+    return sha.digest(password);
   }
 }

@@ -1,9 +1,8 @@
 package io.mooring.machine.cluster;
 
+import io.mooring.api.util.Digests;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.List;
 
@@ -61,10 +60,6 @@ public final class MemberIds {
   }
 
   private static long digest(byte[] bytes) {
-    try {
-      return ByteBuffer.wrap(MessageDigest.getInstance("SHA-1").digest(bytes)).getLong();
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-1", e);
-    }
+    return ByteBuffer.wrap(Digests.sha1().digest(bytes)).getLong();
   }
 }

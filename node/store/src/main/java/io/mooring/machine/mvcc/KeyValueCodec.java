@@ -5,6 +5,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.UnsafeByteOperations;
 import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.api.util.Buffers;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
 import java.io.IOException;
@@ -72,9 +73,7 @@ public final class KeyValueCodec {
 
   /** Decodes a borrowed payload, which is copied. */
   public static KeyValue parse(ByteBuffer payload) {
-    byte[] copy = new byte[payload.remaining()];
-    payload.get(payload.position(), copy);
-    return parse(copy);
+    return parse(Buffers.toArray(payload));
   }
 
   /** Returns the value inside a payload; it shares the frozen array. */

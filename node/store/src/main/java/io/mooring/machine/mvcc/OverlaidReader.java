@@ -8,6 +8,7 @@ import io.mooring.api.storage.TableCursor;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
+import io.mooring.api.util.Buffers;
 import io.mooring.base.Check;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -153,7 +154,7 @@ final class OverlaidReader implements VersionReader {
     private void nextStored() {
       storedKey = null;
       while (storedKey == null && stored.next()) {
-        byte[] key = RangeScan.bytes(stored.key());
+        byte[] key = Buffers.toArray(stored.key());
         storedKey = covers(key) ? null : key;
       }
     }

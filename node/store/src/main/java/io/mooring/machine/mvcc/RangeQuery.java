@@ -9,6 +9,7 @@ import io.mooring.api.etcdserverpb.RangeRequest.SortTarget;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
+import io.mooring.api.util.Buffers;
 import io.mooring.base.Check;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -196,7 +197,7 @@ public record RangeQuery(
    */
   byte[] encodedKeyOnly(VersionCursor at) {
     return KeyValueCodec.encodeKeyOnly(
-        RangeScan.bytes(at.key()),
+        Buffers.toArray(at.key()),
         at.createRevision(),
         at.modRevision(),
         at.version(),

@@ -3,6 +3,7 @@ package io.mooring.machine.mvcc;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
+import io.mooring.api.util.Buffers;
 import io.mooring.base.Check;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -138,7 +139,7 @@ public final class RangeScan implements AutoCloseable {
       scanned++;
       keysLeft--;
       if (!accept(at) || scanned == scanLimit) {
-        uncounted = keys.after(bytes(at.key()));
+        uncounted = keys.after(Buffers.toArray(at.key()));
         endScan(at, false);
         return;
       }
@@ -217,19 +218,12 @@ public final class RangeScan implements AutoCloseable {
   /** Returns a heap copy of a cursor's version. */
   static Version version(VersionCursor at, boolean withPayload) {
     return new Version(
-        bytes(at.key()),
+        Buffers.toArray(at.key()),
         at.createRevision(),
         at.modRevision(),
         at.modSub(),
         at.version(),
         at.leaseId(),
-        withPayload ? bytes(at.payload()) : null);
-  }
-
-  /** Returns a heap copy of a borrowed buffer. */
-  static byte[] bytes(ByteBuffer borrowed) {
-    byte[] copy = new byte[borrowed.remaining()];
-    borrowed.get(borrowed.position(), copy);
-    return copy;
+        withPayload ? Buffers.toArray(at.payload()) : null);
   }
 }

@@ -11,6 +11,7 @@ import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.heap.HeapRow;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeReader;
+import io.mooring.api.util.Buffers;
 import io.mooring.base.Check;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.RangeTombstones.Tombstone;
@@ -281,7 +282,7 @@ abstract class RangeTombstoneReader implements VersionReader {
         }
         stored = openStored.apply(parts.next());
       }
-      return RangeScan.bytes(stored.key());
+      return Buffers.toArray(stored.key());
     }
 
     @Override
@@ -380,7 +381,7 @@ abstract class RangeTombstoneReader implements VersionReader {
         if (!target.isLease() || keys.leaseId() == target.leaseId()) {
           int sub = nextSub++;
           if (main > from.main() || sub >= from.sub()) {
-            return show(tombstoneOf(RangeScan.bytes(keys.key()), main, sub));
+            return show(tombstoneOf(Buffers.toArray(keys.key()), main, sub));
           }
         }
       }

@@ -1,5 +1,6 @@
 package io.mooring.api.storage.ordered;
 
+import io.mooring.api.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -302,7 +303,7 @@ final class Compactor {
       return;
     }
     removedVersions++;
-    byte[] key = VersionSlot.bytesOf(slot.key);
+    byte[] key = Buffers.toArray(slot.key);
     long main = slot.main;
     int sub = slot.sub;
     meta.reclaimedBytes += key.length;
@@ -386,7 +387,7 @@ final class Compactor {
         meta.compactMain = RevisionKey.main(key);
         meta.compactSub = RevisionKey.sub(key);
         if (neededBy < meta.compactTarget) {
-          txn.delete(Space.BASE, VersionSlot.bytesOf(key));
+          txn.delete(Space.BASE, Buffers.toArray(key));
         }
         done++;
         hasRow = base.next();

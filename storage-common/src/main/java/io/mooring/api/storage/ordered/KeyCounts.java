@@ -4,6 +4,7 @@ import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
+import io.mooring.api.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -256,7 +257,7 @@ final class KeyCounts {
     try (VersionCursor cursor = keys.range(from, null, Long.MAX_VALUE)) {
       while (cursor.next()) {
         if (moreCounts[part] == partKeys) {
-          byte[] next = VersionSlot.bytesOf(cursor.key().duplicate());
+          byte[] next = Buffers.toArray(cursor.key().duplicate());
           if (++part == moreStarts.length) {
             return new KeyCounts(minPartKeys, moreStarts, moreCounts, next);
           }
@@ -287,7 +288,7 @@ final class KeyCounts {
           return cleared();
         }
         if (i > 0 && i % partKeys == 0) {
-          moreStarts[part + i / partKeys] = VersionSlot.bytesOf(cursor.key().duplicate());
+          moreStarts[part + i / partKeys] = Buffers.toArray(cursor.key().duplicate());
         }
       }
     }

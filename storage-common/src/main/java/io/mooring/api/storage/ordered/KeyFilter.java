@@ -2,6 +2,7 @@ package io.mooring.api.storage.ordered;
 
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
+import io.mooring.api.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -122,7 +123,7 @@ final class KeyFilter {
     try (VersionCursor cursor = keys.range(from, null, keys.state().revision())) {
       while (cursor.next()) {
         if (left-- == 0) {
-          end = VersionSlot.bytesOf(cursor.key());
+          end = Buffers.toArray(cursor.key());
           return;
         }
         add(cursor.key());

@@ -9,6 +9,7 @@ import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeEditor;
+import io.mooring.api.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -318,7 +319,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   @Override
   void walked(ByteBuffer key, VersionSlot slot) {
     if (walked.size() < WALKED_ROWS && !slot.tombstone()) {
-      walked.add(slot.toRow(VersionSlot.bytesOf(key), false, false, codec));
+      walked.add(slot.toRow(Buffers.toArray(key), false, false, codec));
     }
   }
 

@@ -8,6 +8,7 @@ import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.api.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -341,7 +342,7 @@ abstract class ReadCursor implements ChangeCursor {
         if (stored == null) {
           throw new IllegalStateException("no current row");
         }
-        known = VersionSlot.bytesOf(stored);
+        known = Buffers.toArray(stored);
         heapKey = known;
       }
       return known;
@@ -410,7 +411,7 @@ abstract class ReadCursor implements ChangeCursor {
     public byte @Nullable [] previousPayload(VersionReader reader) {
       try {
         checkOpen();
-        Version previous = reads.before(VersionSlot.bytesOf(currentKey()), slot);
+        Version previous = reads.before(Buffers.toArray(currentKey()), slot);
         return previous == null ? null : previous.payload();
       } catch (EngineException e) {
         throw engine.reportFault(e);
@@ -497,7 +498,7 @@ abstract class ReadCursor implements ChangeCursor {
       if (stored.atEnd()) {
         return false;
       }
-      byte[] storeKey = VersionSlot.bytesOf(stored.takeKey());
+      byte[] storeKey = Buffers.toArray(stored.takeKey());
       show(storeKey, reads.tableValue(storeKey, stored.value()));
       return true;
     }

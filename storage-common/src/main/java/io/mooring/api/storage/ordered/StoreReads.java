@@ -11,6 +11,7 @@ import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.api.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -324,7 +325,7 @@ abstract class StoreReads implements VersionReader {
       throw codec.damaged("in a table is truncated", null);
     }
     int expected = stored.getInt();
-    byte[] value = VersionSlot.bytesOf(stored);
+    byte[] value = Buffers.toArray(stored);
     if (codec.checksum(storeKey, value) != expected) {
       throw codec.damaged("in a table does not match its checksum", null);
     }

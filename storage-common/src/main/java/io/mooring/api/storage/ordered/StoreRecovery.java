@@ -4,6 +4,7 @@ import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.heap.RowSort;
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeBuilder;
+import io.mooring.api.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -60,7 +61,7 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
         ByteBuffer record = history.value();
         codec.decode(record, slot);
         if (!merged.has(slot.key, slot.main)) {
-          byte[] key = VersionSlot.bytesOf(slot.key);
+          byte[] key = Buffers.toArray(slot.key);
           if (slot.payloadCrc != VersionSlot.UNCHECKED) {
             slot.payload(codec); // verifies its own checksum; readers of the slab do not
           }

@@ -1,6 +1,7 @@
 package io.mooring.api.storage.ordered;
 
 import io.mooring.api.storage.Version;
+import io.mooring.api.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -140,7 +141,7 @@ final class VersionSlot {
   void detach(RecordCodec codec) {
     if (row == null) {
       RecordCodec.decodeLinks(this);
-      payloadHolder = ByteBuffer.wrap(bytesOf(payload(codec)));
+      payloadHolder = ByteBuffer.wrap(Buffers.toArray(payload(codec)));
       payloadOffset = 0;
       payloadCrc = UNCHECKED;
     }
@@ -152,7 +153,7 @@ final class VersionSlot {
     if (shown != null) {
       return shown;
     }
-    byte[] payload = withPayload ? bytesOf(payload(codec)) : null;
+    byte[] payload = withPayload ? Buffers.toArray(payload(codec)) : null;
     return new Row(described(rowKey, payload), payloadLength, links(), deadBefore);
   }
 
@@ -167,7 +168,7 @@ final class VersionSlot {
     if (shown != null && (!withPayload || shown.hasPayload())) {
       return shown.toVersion(withPayload);
     }
-    byte[] payload = withPayload ? bytesOf(payload(codec)) : null;
+    byte[] payload = withPayload ? Buffers.toArray(payload(codec)) : null;
     return described(versionKey, payload);
   }
 
@@ -183,11 +184,5 @@ final class VersionSlot {
     }
     long[] copy = Arrays.copyOf(ancestors, ancestorLongs);
     return new Links(previousMain, previousSub, previousBytes, level, copy);
-  }
-
-  static byte[] bytesOf(ByteBuffer buffer) {
-    byte[] bytes = new byte[buffer.remaining()];
-    buffer.get(buffer.position(), bytes);
-    return bytes;
   }
 }

@@ -11,6 +11,7 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.tck.Seeds;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.util.Buffers;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -172,7 +173,7 @@ class OrderedRecoveryTest {
         StoreCursor history = view.cursor(Space.HISTORY)) {
       for (boolean there = history.next(); there; there = history.next()) {
         codec.decode(history.value(), slot);
-        wanted.put(VersionSlot.bytesOf(slot.key), new Newest(slot.main, slot.sub));
+        wanted.put(Buffers.toArray(slot.key), new Newest(slot.main, slot.sub));
       }
       wanted.forEach(
           (key, newest) -> {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.Version;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -49,7 +50,7 @@ class RecordCodecTest {
   }
 
   private static ByteBuffer copy(ByteBuffer borrowed) {
-    return ByteBuffer.wrap(VersionSlot.bytesOf(borrowed));
+    return ByteBuffer.wrap(Buffers.toArray(borrowed));
   }
 
   @Test
@@ -60,7 +61,7 @@ class RecordCodecTest {
       boolean inside = random.nextBoolean();
       decode(row, copy(codec.encode(row, inside, 0)), inside);
       if (inside) {
-        assertThat(VersionSlot.bytesOf(slot.key)).isEqualTo(row.key);
+        assertThat(Buffers.toArray(slot.key)).isEqualTo(row.key);
       }
       Row back = slot.toRow(row.key, true, row.deadBefore, codec);
       assertSame(back, row);
@@ -77,7 +78,7 @@ class RecordCodecTest {
       assertThat(placed.slab).isNotNull();
       assertSame(placed, row);
       assertThat(placed.previousMain()).isEqualTo(row.links().previousMain);
-      assertThat(VersionSlot.bytesOf(placed.payloadView())).isEqualTo(row.payload());
+      assertThat(Buffers.toArray(placed.payloadView())).isEqualTo(row.payload());
       assertThat(placed.payloadView().isReadOnly()).isTrue();
       boolean inside = random.nextBoolean();
       int prefixBytes = random.nextInt(9);
@@ -108,14 +109,14 @@ class RecordCodecTest {
     for (int i = 0; i < 200; i++) {
       Row row = randomRow(random);
       boolean inside = random.nextBoolean();
-      byte[] record = VersionSlot.bytesOf(codec.encode(row, inside, 0));
+      byte[] record = Buffers.toArray(codec.encode(row, inside, 0));
       for (int bit = 0; bit < record.length * 8; bit += 1 + record.length / 20) {
         byte[] flipped = record.clone();
         flipped[bit / 8] ^= (byte) (1 << bit % 8);
         assertThatThrownBy(
                 () -> {
                   decode(row, ByteBuffer.wrap(flipped), inside);
-                  VersionSlot.bytesOf(slot.payload(codec));
+                  Buffers.toArray(slot.payload(codec));
                 })
             .as("row %d bit %d", i, bit)
             .isInstanceOfSatisfying(
@@ -129,7 +130,7 @@ class RecordCodecTest {
   @Covers("S16")
   void everyShortRecordIsNoticed() {
     Row row = randomRow(new Random(17));
-    byte[] record = VersionSlot.bytesOf(codec.encode(row, true, 0));
+    byte[] record = Buffers.toArray(codec.encode(row, true, 0));
     for (int length = 0; length < record.length; length++) {
       byte[] cut = Arrays.copyOf(record, length);
       assertThatThrownBy(() -> codec.decode(ByteBuffer.wrap(cut), slot))

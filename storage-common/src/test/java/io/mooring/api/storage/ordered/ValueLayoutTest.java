@@ -15,6 +15,7 @@ import io.mooring.api.storage.tck.ReferenceModel;
 import io.mooring.api.storage.tck.Seeds;
 import io.mooring.api.storage.tck.TckStore;
 import io.mooring.api.testing.Volume;
+import io.mooring.api.util.Buffers;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -254,7 +255,7 @@ class ValueLayoutTest {
         StoreCursor history = store.view().cursor(Space.HISTORY)) {
       while (history.next()) {
         codec.decode(history.value(), slot);
-        assertThat(snapshot.get(VersionSlot.bytesOf(slot.key), Long.MAX_VALUE, false))
+        assertThat(snapshot.get(Buffers.toArray(slot.key), Long.MAX_VALUE, false))
             .extracting(Version::modRevision, Version::modSub)
             .containsExactly(slot.main, slot.sub);
       }

@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -245,8 +244,8 @@ final class EngineStorage implements EngineDirectories {
   private Path copy(EngineStorage source, Path from) {
     Path to = make("engine");
     disks.put(to, source.disk(from).copy());
-    try (Stream<Path> files = Files.list(from)) {
-      for (Path file : files.toList()) {
+    try {
+      for (Path file : FileOps.list(from)) {
         Files.copy(file, to.resolve(file.getFileName()));
       }
     } catch (IOException e) {

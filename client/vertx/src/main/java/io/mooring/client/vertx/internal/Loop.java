@@ -1,5 +1,6 @@
 package io.mooring.client.vertx.internal;
 
+import io.mooring.api.util.Threads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -26,11 +27,7 @@ public final class Loop implements Executor {
             1,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            task -> {
-              Thread created = new Thread(task, name);
-              created.setDaemon(true);
-              return created;
-            });
+            task -> Threads.daemon(name, task));
   }
 
   @Override

@@ -1,0 +1,26 @@
+package io.mooring.api.util;
+
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+
+/** Creates the message digests that every Java platform must support. */
+public final class Digests {
+
+  private Digests() {}
+
+  public static MessageDigest sha1() {
+    return required("SHA-1");
+  }
+
+  public static MessageDigest sha256() {
+    return required("SHA-256");
+  }
+
+  private static MessageDigest required(String algorithm) {
+    try {
+      return MessageDigest.getInstance(algorithm);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java platform has " + algorithm, e);
+    }
+  }
+}
