@@ -157,9 +157,8 @@ public final class Auditor {
    */
   public void loginFailed(Loop loop, Origin origin, String name, Throwable failure) {
     boolean wrong =
-        failure instanceof EtcdException known
-            && (known.error() == EtcdError.AUTH_FAILED
-                || known.error() == EtcdError.NO_PASSWORD_USER);
+        EtcdException.is(failure, EtcdError.AUTH_FAILED)
+            || EtcdException.is(failure, EtcdError.NO_PASSWORD_USER);
     if (wrong && failedLogins.admit(loop)) {
       write(
           new Author(origin, Future.succeededFuture("")),

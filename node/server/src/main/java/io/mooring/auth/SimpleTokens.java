@@ -141,8 +141,7 @@ public final class SimpleTokens implements Tokens {
         .linearizable(loop, deadlineNs)
         .recover(
             cause ->
-                cause instanceof EtcdException refused
-                        && refused.error() == EtcdError.LEADER_CHANGED
+                EtcdException.is(cause, EtcdError.LEADER_CHANGED)
                     ? currentView(loop, deadlineNs)
                     : Future.failedFuture(cause));
   }

@@ -85,9 +85,8 @@ public final class AuthService {
 
   /** Whether the password has changed before the token was issued, or the leader has. */
   private static boolean isTransient(Throwable cause) {
-    return cause instanceof EtcdException refused
-        && (refused.error() == EtcdError.OLD_AUTH_REVISION
-            || refused.error() == EtcdError.LEADER_CHANGED);
+    return EtcdException.is(cause, EtcdError.OLD_AUTH_REVISION)
+        || EtcdException.is(cause, EtcdError.LEADER_CHANGED);
   }
 
   private Future<ReplyBuffer> login(CallContext context, AuthenticateRequest request, View view) {

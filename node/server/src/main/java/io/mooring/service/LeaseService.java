@@ -105,7 +105,7 @@ public final class LeaseService {
         .recover(
             cause ->
                 // Another grant may have taken the same id before this one was applied.
-                cause instanceof EtcdException refused && refused.error() == EtcdError.LEASE_EXISTS
+                EtcdException.is(cause, EtcdError.LEASE_EXISTS)
                     ? propose(context, grant.setID(unusedId()))
                     : Future.failedFuture(cause));
   }

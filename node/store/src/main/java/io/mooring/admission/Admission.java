@@ -200,9 +200,7 @@ public final class Admission implements Proposals {
         .linearizable(loop, deadlineNs)
         .recover(
             cause ->
-                retries > 0
-                        && cause instanceof EtcdException refused
-                        && refused.error() == EtcdError.LEADER_CHANGED
+                retries > 0 && EtcdException.is(cause, EtcdError.LEADER_CHANGED)
                     ? currentView(loop, deadlineNs, retries - 1)
                     : Future.failedFuture(cause));
   }

@@ -93,7 +93,7 @@ public final class OutgoingDatabase implements AutoCloseable {
 
   /** Explains why the history of the snapshot is gone. */
   private Throwable reason(Throwable cause) {
-    if (cause instanceof EtcdException refusal && refusal.error() == EtcdError.COMPACTED) {
+    if (EtcdException.is(cause, EtcdError.COMPACTED)) {
       return (loop.nowNs() - deadlineNs >= 0 ? TOO_SLOW : STATE_REPLACED).exception();
     }
     return cause;

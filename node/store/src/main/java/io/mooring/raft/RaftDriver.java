@@ -218,8 +218,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     return read(caller, NO_DEADLINE_NS, EtcdError.TIMEOUT)
         .recover(
             cause ->
-                cause instanceof EtcdException refused
-                        && refused.error() == EtcdError.LEADER_CHANGED
+                EtcdException.is(cause, EtcdError.LEADER_CHANGED)
                     ? readWhenServing(caller)
                     : Future.failedFuture(cause));
   }

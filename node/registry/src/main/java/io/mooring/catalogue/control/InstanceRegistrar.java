@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.mooring.admission.Reserve.Claim;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.catalogue.Admissions;
@@ -365,8 +366,8 @@ public final class InstanceRegistrar {
           .onSuccess(succeeded -> written = succeeded)
           .recover(
               cause ->
-                  Transactions.isRefusal(cause, EtcdError.LEASE_NOT_FOUND)
-                          || Transactions.isRefusal(cause, EtcdError.PERMISSION_DENIED)
+                  EtcdException.is(cause, EtcdError.LEASE_NOT_FOUND)
+                          || EtcdException.is(cause, EtcdError.PERMISSION_DENIED)
                           || Transactions.isStoreFull(cause)
                       ? Future.succeededFuture(false)
                       : Future.failedFuture(cause));
@@ -567,7 +568,7 @@ public final class InstanceRegistrar {
         .compose(
             applied -> Future.succeededFuture(),
             cause ->
-                Transactions.isRefusal(cause, EtcdError.LEADER_CHANGED)
+                EtcdException.is(cause, EtcdError.LEADER_CHANGED)
                     ? catchUp(requester)
                     : Future.failedFuture(cause));
   }

@@ -86,7 +86,7 @@ public final class Reconciler {
   }
 
   private void failed(InstanceName instance, Throwable cause) {
-    if (cause instanceof EtcdException refused && refused.error() == EtcdError.STOPPED) {
+    if (EtcdException.is(cause, EtcdError.STOPPED)) {
       loop.execute(this::release); // the instance is queued again after a restart
       return;
     }

@@ -157,14 +157,9 @@ public final class Transactions {
     return turns.hasLineFor(reads);
   }
 
-  /** Returns whether a failure was caused by the given etcd error. */
-  public static boolean isRefusal(Throwable cause, EtcdError refusal) {
-    return cause instanceof EtcdException refused && refused.error() == refusal;
-  }
-
   /** Returns whether a write was rejected because the store is full, for any reason. */
   public static boolean isStoreFull(Throwable cause) {
-    return isRefusal(cause, EtcdError.NO_SPACE)
+    return EtcdException.is(cause, EtcdError.NO_SPACE)
         || (cause instanceof EtcdException refused
             && MooringError.of(refused.error().text()).orElse(null)
                 == MooringError.TOO_LITTLE_SPACE);

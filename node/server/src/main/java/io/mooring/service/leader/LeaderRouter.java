@@ -149,7 +149,7 @@ public final class LeaderRouter {
 
   /** Whether a request has failed because the member that had it does not lead any more. */
   static boolean isDemotion(Throwable cause) {
-    return cause instanceof EtcdException refusal && refusal.error() == EtcdError.LEADER_CHANGED;
+    return EtcdException.is(cause, EtcdError.LEADER_CHANGED);
   }
 
   /** Whether the leader has refused the request itself, so that another attempt cannot help. */

@@ -165,8 +165,7 @@ final class PermissionClient {
             })
         .recover(
             cause ->
-                cause instanceof EtcdException refused
-                        && refused.error() == EtcdError.PERMISSION_DENIED
+                EtcdException.is(cause, EtcdError.PERMISSION_DENIED)
                     ? Future.succeededFuture(false)
                     : Future.failedFuture(cause));
   }

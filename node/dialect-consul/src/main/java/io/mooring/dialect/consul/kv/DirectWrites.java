@@ -1,6 +1,7 @@
 package io.mooring.dialect.consul.kv;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.KeyWatch;
@@ -213,7 +214,7 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
         .map(found -> found.one(lastWrite).modRevision() == write.revision())
         .recover(
             cause ->
-                Transactions.isRefusal(cause, EtcdError.COMPACTED)
+                EtcdException.is(cause, EtcdError.COMPACTED)
                     ? isMarkedSince(write.revision(), write.directory())
                     : Future.failedFuture(cause));
   }

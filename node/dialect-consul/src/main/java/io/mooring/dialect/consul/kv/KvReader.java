@@ -79,8 +79,8 @@ final class KvReader {
   }
 
   private static boolean isUnknownRevision(Throwable cause) {
-    return cause instanceof EtcdException refusal
-        && (refusal.error() == EtcdError.COMPACTED || refusal.error() == EtcdError.FUTURE_REVISION);
+    return EtcdException.is(cause, EtcdError.COMPACTED)
+        || EtcdException.is(cause, EtcdError.FUTURE_REVISION);
   }
 
   private Future<Listing<Pair>> first(
