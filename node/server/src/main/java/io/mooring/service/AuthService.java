@@ -28,12 +28,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /**
- * etcd's Auth service. Everything but the work with passwords happens when a command is applied. As
- * in etcd, questions about users and roles are replicated too. One for each client loop.
+ * etcd's Auth service. Apart from password handling, all work happens when a command is applied. As
+ * in etcd, even queries about users and roles are replicated. Each client event loop has its own
+ * instance.
  */
 public final class AuthService {
 
-  /** Attempts to log in while the leader or the user's password changes. */
+  /** Maximum login attempts when the leader or the user's password changes during the login. */
   private static final int MAX_ATTEMPTS = 5;
 
   private static final WireError NAME_TOO_LONG =
@@ -49,7 +50,10 @@ public final class AuthService {
   private final PasswordLogins logins;
   private final Tokens tokens;
 
-  /** Creates the service of a loop; hasher, logins and tokens are shared by all loops. */
+  /**
+   * Creates the service for one event loop. All loops share {@code passwords}, {@code logins} and
+   * {@code tokens}.
+   */
   public AuthService(
       Consensus consensus,
       AccessControl access,
@@ -65,7 +69,7 @@ public final class AuthService {
     this.tokens = tokens;
   }
 
-  /** Serves Auth.Authenticate: checks a password and issues a token. */
+  /** Serves Auth.Authenticate: verifies a password and issues a token. */
   public Future<ReplyBuffer> authenticate(CallContext context, AuthenticateRequest request) {
     return authenticate(context, request, 1)
         .recover(cause -> StreamRetries.failLogin(context, cause));
@@ -83,7 +87,10 @@ public final class AuthService {
                     : Future.failedFuture(cause));
   }
 
-  /** Whether the password has changed before the token was issued, or the leader has. */
+  /**
+   * Returns whether the login failed because the password or the leader changed before the token
+   * was issued.
+   */
   private static boolean isTransient(Throwable cause) {
     return EtcdException.is(cause, EtcdError.OLD_AUTH_REVISION)
         || EtcdException.is(cause, EtcdError.LEADER_CHANGED);
@@ -108,7 +115,7 @@ public final class AuthService {
                     consensus.view().revision()));
   }
 
-  /** Serves Auth.UserAdd. The password is hashed first, so that it is never stored. */
+  /** Serves Auth.UserAdd. The password is hashed first, so that the plaintext is never stored. */
   public Future<ReplyBuffer> userAdd(CallContext context, AuthUserAddRequest request) {
     AuthUserAddRequest.Builder add = request.toBuilder().clearPassword().clearHashedPassword();
     if (request.getOptions().getNoPassword()) {
@@ -123,8 +130,8 @@ public final class AuthService {
   }
 
   /**
-   * Serves Auth.UserChangePassword. As in etcd, a request without a password may contain its hash;
-   * without both the user cannot log in any more.
+   * Serves Auth.UserChangePassword. As in etcd, a request may contain a hash instead of a password.
+   * If it has neither, the user can no longer log in.
    */
   public Future<ReplyBuffer> userChangePassword(
       CallContext context, AuthUserChangePasswordRequest request) {
@@ -141,14 +148,14 @@ public final class AuthService {
                             request.toBuilder().clearPassword().setHashedPassword(base64(hash)))));
   }
 
-  /** Hashes a new password. The caller is checked first, because hashing is expensive. */
+  /** Hashes a new password. Checks the caller's permission first, because hashing is expensive. */
   private Future<String> hash(CallContext context, String user, String password) {
     return access
         .local(context, () -> Access.need(Access.Need.ROOT))
         .compose(allowed -> passwords.hash(context.loop(), context.deadlineNs(), user, password));
   }
 
-  /** Serves all other RPCs, which are answered when their command is applied. */
+  /** Serves all other RPCs, whose response is produced when their command is applied. */
   public Future<ReplyBuffer> propose(CallContext context, AuthCommand.Builder command) {
     String added =
         command.hasUserAdd() ? command.getUserAdd().getName() : command.getRoleAdd().getName();

@@ -36,11 +36,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * etcd's Cluster service. One for each client loop.
+ * etcd's Cluster service. Each client event loop has its own instance.
  *
- * <p>A change of membership is checked twice. Before it is proposed, this member checks what
- * depends on its connections: whether enough members are up ({@link ReconfigCheck}). When it is
- * applied, every member checks what depends on the replicated state, with the same result.
+ * <p>A membership change is checked twice. Before proposing it, this member uses its own
+ * connections to check that enough members are up ({@link ReconfigCheck}). When it is applied,
+ * every member checks it against the replicated state, and they all reach the same result.
  */
 public final class ClusterService {
 
@@ -52,9 +52,9 @@ public final class ClusterService {
   private final LongSupplier unixSeconds;
 
   /**
-   * Creates the service of a loop.
+   * Creates the service for one event loop.
    *
-   * @param unixSeconds the wall clock, from which the ids of added members are derived
+   * @param unixSeconds the wall clock, from which new member IDs are derived
    */
   public ClusterService(
       AccessControl access,
@@ -71,7 +71,7 @@ public final class ClusterService {
     this.unixSeconds = unixSeconds;
   }
 
-  /** Serves Cluster.MemberList, by ascending unsigned id. */
+  /** Serves Cluster.MemberList. Members are sorted by unsigned ID. */
   public Future<ReplyBuffer> memberList(CallContext context, MemberListRequest request) {
     Supplier<Access> any = () -> Access.need(Access.Need.USER);
     return (request.getLinearizable()
@@ -79,13 +79,13 @@ public final class ClusterService {
             : access.local(context, any))
         .map(
             view ->
-                // etcd leaves the revision unset in answers about members.
+                // etcd leaves the revision unset in membership responses.
                 proposer.reply(
                     MemberListResponse.newBuilder().addAllMembers(view.members().list()).build(),
                     0));
   }
 
-  /** Serves Cluster.MemberAdd, for a voter or a learner. */
+  /** Serves Cluster.MemberAdd, for a voting member or a learner. */
   public Future<ReplyBuffer> memberAdd(CallContext context, MemberAddRequest request) {
     List<String> peerUrls = normalizedPeerUrls(request.getPeerURLsList());
     if (peerUrls.isEmpty()) {
@@ -110,9 +110,9 @@ public final class ClusterService {
   }
 
   /**
-   * Derives a member's id from its URLs and the time, as etcd does. A member that returns within
-   * the second in which it was removed would get its old id, which is refused for ever; it gets the
-   * id of a later second.
+   * Derives a member ID from the peer URLs and the current time, as etcd does. A member that is
+   * added again within the same second would get its old ID, which is permanently rejected, so it
+   * gets the ID for a later second instead.
    */
   private long unusedId(View view, List<String> peerUrls) {
     long second = unixSeconds.getAsLong();
@@ -124,12 +124,12 @@ public final class ClusterService {
   }
 
   /**
-   * Checks and sorts the peer URLs of a new member. This is stricter than etcd, which also accepts
-   * URLs that no member can connect to: an empty host or port, a port above 65535, a scheme that is
-   * not served. A voter added with such a URL could never start, and a cluster of one member would
-   * lose its quorum for good.
+   * Validates and sorts a new member's peer URLs. This is stricter than etcd, which also accepts
+   * URLs that no member can connect to: an empty host or port, a port above 65535, or an
+   * unsupported scheme. A voting member added with such a URL could never start, and a
+   * single-member cluster would permanently lose its quorum.
    *
-   * @return the sorted URLs; empty when there are none or one of them is invalid
+   * @return the sorted URLs, or an empty list if there are none or any is invalid
    */
   private static List<String> normalizedPeerUrls(List<String> urls) {
     List<String> normalized = new ArrayList<>();
@@ -144,7 +144,7 @@ public final class ClusterService {
     return normalized;
   }
 
-  /** Returns the URL with its scheme in lower case, as etcd does, or null if it is invalid. */
+  /** Returns the URL with its scheme in lowercase, as etcd does, or null if it is invalid. */
   private static @Nullable String normalizedPeerUrl(String text) {
     URI url;
     try {
@@ -167,8 +167,8 @@ public final class ClusterService {
             view -> {
               WireError refusal = reconfigCheck.remove(view.members(), request.getID());
               if (refusal == null && request.getID() == 0) {
-                // Other unknown ids are refused when the command is applied. Consensus takes only
-                // ids that a member could have.
+                // Other unknown IDs are rejected when the command is applied, but consensus accepts
+                // only IDs that a member could have.
                 refusal = EtcdError.MEMBER_NOT_FOUND;
               }
               if (refusal != null) {
@@ -189,7 +189,10 @@ public final class ClusterService {
     return propose(context, Command.newBuilder().setUpdateMember(update));
   }
 
-  /** Serves Cluster.MemberPromote through the leader, which alone knows how far a learner is. */
+  /**
+   * Serves Cluster.MemberPromote through the leader, because only the leader knows a learner's
+   * progress.
+   */
   public Future<ReplyBuffer> memberPromote(CallContext context, MemberPromoteRequest request) {
     return access
         .authenticate(context)
@@ -200,13 +203,15 @@ public final class ClusterService {
                     context.deadlineNs(),
                     () -> promoteHere(context, request),
                     (leader, leaderId, timeoutNs) ->
-                        context.isAbandoned() // while the router waited for a leader
+                        context
+                                .isAbandoned() // The client left while the router waited for a
+                                               // leader.
                             ? Future.failedFuture(EtcdError.REQUEST_CANCELED.exception())
                             : leader.promote(context.loop(), leaderId, caller, request, timeoutNs)))
         .map(response -> proposer.reply(response, 0));
   }
 
-  /** Promotes a learner as the leader, for a client of this member or of another one. */
+  /** Promotes a learner on the leader, for a local or forwarded request. */
   public Future<MemberPromoteResponse> promoteHere(
       CallContext context, MemberPromoteRequest request) {
     return viewForRoot(context)

@@ -34,8 +34,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * etcd's Election service. The leader of an election is the oldest key in the {@link KeyQueue} of
- * its name, and what the leader proclaims is the value of that key. One for each client loop.
+ * etcd's Election service. An election's leader is the oldest key in the {@link KeyQueue} for its
+ * name, and the value that the leader proclaims is that key's value. Each client event loop has its
+ * own instance.
  */
 public final class ElectionService {
 
@@ -46,10 +47,10 @@ public final class ElectionService {
   private final long leaderCheckNs;
 
   /**
-   * Creates the service of a loop.
+   * Creates the service for one event loop.
    *
-   * @param leaderCheckNs interval at which an observing stream that requires a leader of the
-   *     cluster checks for one: an election timeout
+   * @param leaderCheckNs how often an Observe stream that requires a Raft leader checks for one; an
+   *     election timeout
    */
   public ElectionService(
       Consensus consensus,
@@ -64,7 +65,7 @@ public final class ElectionService {
     this.leaderCheckNs = leaderCheckNs;
   }
 
-  /** Serves Election.Campaign: answers when the caller has been elected. */
+  /** Serves Election.Campaign: responds once the caller is elected. */
   public void campaign(CallContext context, CampaignRequest request, ReplyStream replies) {
     KeyQueue.Claim claim =
         new KeyQueue.Claim(
@@ -118,7 +119,7 @@ public final class ElectionService {
         .recover(cause -> Future.failedFuture(LocalClient.withoutCode(cause)));
   }
 
-  /** Serves Election.Resign: ends a leadership, or does nothing if it has ended already. */
+  /** Serves Election.Resign: gives up leadership, or does nothing if it is already lost. */
   public Future<ReplyBuffer> resign(CallContext context, ResignRequest request) {
     if (!request.hasLeader()) {
       return Future.failedFuture(EtcdError.LEADER_KEY_MISSING.exception());
@@ -145,7 +146,7 @@ public final class ElectionService {
         .build();
   }
 
-  /** Serves Election.Leader: returns the key and the value of the leader. */
+  /** Serves Election.Leader: returns the leader's key and value. */
   public Future<ReplyBuffer> leader(CallContext context, LeaderRequest request) {
     return client
         .range(context, KeyQueue.oldest(request.getName()).build())
@@ -163,8 +164,9 @@ public final class ElectionService {
   }
 
   /**
-   * Serves Election.Observe: sends the leader, each of its further values, and the leaders after
-   * it. As in etcd the stream ends without an error when the caller may not read the election.
+   * Serves Election.Observe: sends the current leader, each value that it proclaims, and all later
+   * leaders. As in etcd, the stream ends without an error if the caller lacks permission to read
+   * the election.
    */
   public void observe(CallContext context, LeaderRequest request, ReplyStream replies) {
     LeaderWatchdog.begin(context, replies, consensus, leaderCheckNs);
@@ -177,7 +179,10 @@ public final class ElectionService {
         .onFailure(cause -> endObserving(replies, cause));
   }
 
-  /** A stream that ends without an error is not reopened, so a transient failure must show. */
+  /**
+   * Ends an Observe stream. A transient failure must be reported, because clients do not reopen a
+   * stream that ends without an error.
+   */
   private static void endObserving(ReplyStream replies, Throwable cause) {
     if (cause instanceof EtcdException failure && StreamRetries.isTransient(failure.error())) {
       replies.fail(StreamRetries.retryable(failure.error()));
@@ -187,11 +192,11 @@ public final class ElectionService {
   }
 
   /**
-   * A stream that follows an election. It watches the leader's key until that is deleted, and then
-   * reads the next leader. While there is none it watches the whole queue for the first key.
+   * One Observe stream. It watches the leader's key until that key is deleted, and then reads the
+   * next leader. While there is no leader, it watches the whole queue for the first key.
    *
-   * <p>The events wait in the store while the client reads too slowly. If a compaction removes them
-   * there, the stream continues with the leader of that moment.
+   * <p>If the client reads too slowly, events stay in the store instead of being buffered. If
+   * compaction removes them, the stream continues with the current leader.
    */
   private final class Observer implements LocalClient.WatchListener {
 
@@ -204,7 +209,7 @@ public final class ElectionService {
     /** Whether {@link #watch} covers the whole queue, because there is no leader. */
     private boolean vacant;
 
-    /** The key that was sent last, and its revision. */
+    /** The last key sent, and its revision. */
     private ByteString sentKey = ByteString.EMPTY;
 
     private long sentRevision;
@@ -261,7 +266,7 @@ public final class ElectionService {
     }
 
     private void send(KeyValue leader, long revision) {
-      // After a compaction, the leader that is found may be the one that was sent before.
+      // After a compaction, the current leader may be the one that was already sent.
       if (leader.getModRevision() != sentRevision || !leader.getKey().equals(sentKey)) {
         sentKey = leader.getKey();
         sentRevision = leader.getModRevision();

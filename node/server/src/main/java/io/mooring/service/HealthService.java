@@ -14,7 +14,8 @@ import io.vertx.core.Future;
 
 /**
  * The standard gRPC health service, as etcd serves it: the only known service name is the empty
- * one, and its status is SERVING as soon as the listener accepts connections. Any client loop.
+ * string, and its status is SERVING as soon as the listener accepts connections. May be used from
+ * any client event loop.
  */
 public final class HealthService {
 
@@ -27,7 +28,10 @@ public final class HealthService {
         : Future.failedFuture(new TransportError(Code.NOT_FOUND, "unknown service").exception());
   }
 
-  /** Serves Health.Watch: sends the status once, since it never changes, and stays open. */
+  /**
+   * Serves Health.Watch: sends the status once, because it never changes, and leaves the stream
+   * open.
+   */
   public void watch(CallContext context, HealthCheckRequest request, ReplyStream replies) {
     replies.send(
         ReplyBuffer.of(

@@ -11,15 +11,15 @@ import io.mooring.base.Limits;
 import io.mooring.client.internal.NamespaceKeys;
 
 /**
- * Recognizes the transaction in which an instance moves between its serving key and its standby
- * key. A program that keeps its own key, as with the Java client, changes its status in that way.
- * It must be able to take itself out of service in a full store, and to return.
+ * Recognizes the transaction that moves an instance between its serving key and its standby key. An
+ * application that manages its own key, as the Java client does, changes its status this way. It
+ * must be able to take itself out of service, and return to service, even when the store is full.
  */
 final class InstanceMoves {
 
   private InstanceMoves() {}
 
-  /** Returns the claim of a move on the reserve; {@code NONE} for any other transaction. */
+  /** Returns a move's claim on the reserve, or {@code NONE} for any other transaction. */
   static Claim claimOf(TxnRequest txn) {
     if (txn.getSuccessCount() != 2
         || !txn.getSuccess(0).hasRequestPut()
@@ -44,7 +44,9 @@ final class InstanceMoves {
     return areKeysOfOneInstance(to, from) ? Claim.RECOVERY : Claim.NONE;
   }
 
-  /** Without this condition, the transaction could add an instance. */
+  /**
+   * Returns whether the transaction requires the key to exist. Otherwise it could add an instance.
+   */
   private static boolean requiresKey(TxnRequest txn, ByteString key) {
     return txn.getCompareList().stream()
         .anyMatch(

@@ -34,17 +34,18 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /**
- * etcd's Lease service. Grants and revokes are replicated like any write. Renewals and questions
- * about remaining time go to the leader, which alone keeps the deadlines ({@link LeaseClient}).
+ * etcd's Lease service. Grants and revocations are replicated like any other write. Renewals and
+ * TTL queries go to the leader ({@link LeaseClient}), because only the leader tracks lease
+ * deadlines.
  *
- * <p>One for each client loop, and confined to it.
+ * <p>Each client event loop has its own instance, confined to that loop.
  */
 public final class LeaseService {
 
-  /** What the quota charges for a lease. */
+  /** The size charged against the quota for a lease. */
   private static final long LEASE_BYTES = 64;
 
-  /** Requests of one keep-alive stream that may wait for their answers. */
+  /** Maximum number of outstanding requests on one keep-alive stream. */
   private static final int MAX_WAITING_RENEWALS = 1024;
 
   private final Consensus consensus;
@@ -56,14 +57,14 @@ public final class LeaseService {
   private final Grants grants;
 
   /**
-   * What the server decides about new leases.
+   * The server's policy for new leases.
    *
-   * @param minTtlSeconds shorter TTLs are raised to this one
-   * @param ids for leases that clients grant without an id; no other loop has the same sequence
+   * @param minTtlSeconds shorter TTLs are raised to this minimum
+   * @param ids generates IDs for grants that do not specify one; each event loop has a different
+   *     sequence
    */
   public record Grants(long minTtlSeconds, Random ids) {}
 
-  /** Creates the service of a loop. */
   public LeaseService(
       Consensus consensus,
       AccessControl access,
@@ -82,8 +83,8 @@ public final class LeaseService {
   }
 
   /**
-   * Returns etcd's minimum TTL: one and a half election timeouts, both counted in whole heartbeats,
-   * in seconds rounded up.
+   * Returns etcd's minimum TTL: 1.5 election timeouts, computed in whole heartbeat intervals and
+   * then rounded up to whole seconds.
    */
   public static long minTtlSeconds(long heartbeatMs, long electionTimeoutMs) {
     long electionTicks = electionTimeoutMs / heartbeatMs;
@@ -104,7 +105,7 @@ public final class LeaseService {
     return propose(context, grant.setID(unusedId()))
         .recover(
             cause ->
-                // Another grant may have taken the same id before this one was applied.
+                // Another grant may have taken the same ID before this one was applied.
                 EtcdException.is(cause, EtcdError.LEASE_EXISTS)
                     ? propose(context, grant.setID(unusedId()))
                     : Future.failedFuture(cause));
@@ -127,7 +128,9 @@ public final class LeaseService {
     return proposer.propose(context, Command.newBuilder().setLeaseRevoke(request));
   }
 
-  /** Revokes a lease that the member has granted for a caller, unless it has keys. */
+  /**
+   * Revokes a lease that the member granted on a caller's behalf, unless keys are attached to it.
+   */
   Future<Void> revokeIfEmpty(CallContext context, long leaseId) {
     LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(leaseId).build();
     return reader
@@ -152,7 +155,10 @@ public final class LeaseService {
                     .compose(view -> timeToLive(context, request, remainingNs, view)));
   }
 
-  /** A leader on another member may have applied more than this member, such as the grant. */
+  /**
+   * Catches up first on a follower, which may not yet have applied the grant that the leader knows
+   * about.
+   */
   private Future<View> viewWithLease(CallContext context) {
     return client.isLeader()
         ? Future.succeededFuture(consensus.view())
@@ -183,7 +189,10 @@ public final class LeaseService {
     return Future.succeededFuture(proposer.reply(response, view.revision()));
   }
 
-  /** Serves Lease.LeaseLeases from this member's state; a leader lists the next to expire first. */
+  /**
+   * Serves Lease.LeaseLeases from this member's state. The leader lists the leases in order of
+   * expiry.
+   */
   public Future<ReplyBuffer> leases(CallContext context, LeaseLeasesRequest request) {
     View view = consensus.view();
     ReplyBuffer reply =
@@ -204,7 +213,7 @@ public final class LeaseService {
     return new KeepAliveStream(context, replies);
   }
 
-  /** One keep-alive stream. Its answers leave in the order of its requests. */
+  /** One keep-alive stream. Responses are sent in request order. */
   private final class KeepAliveStream implements RequestHandler<LeaseKeepAliveRequest> {
 
     private final CallContext context;
@@ -257,7 +266,7 @@ public final class LeaseService {
       }
     }
 
-    /** Stops reading from a client with many unanswered requests or unread answers. */
+    /** Stops reading from a client that has too many outstanding requests or unread responses. */
     private void pauseOrResume() {
       boolean full = waiting.size() >= MAX_WAITING_RENEWALS || replies.full();
       if (full != paused && !replies.isClosed()) {
@@ -271,7 +280,7 @@ public final class LeaseService {
     }
   }
 
-  /** A request that waits for its answer, or for the answers to earlier requests. */
+  /** A renewal that is waiting for its own result, or for the responses to earlier requests. */
   private static final class Renewal {
     private final long id;
     private final long revision;

@@ -14,8 +14,8 @@ import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
 
 /**
- * etcd's Lock service. A lock is a name, and its holder is the oldest key in the {@link KeyQueue}
- * of that name. One for each client loop.
+ * etcd's Lock service. A lock is identified by name, and its owner is the oldest key in the {@link
+ * KeyQueue} for that name. Each client event loop has its own instance.
  */
 public final class LockService {
 
@@ -23,14 +23,13 @@ public final class LockService {
   private final KeyQueue queue;
   private final Proposer proposer;
 
-  /** Creates the service of a loop. */
   public LockService(LocalClient client, KeyQueue queue, Proposer proposer) {
     this.client = client;
     this.queue = queue;
     this.proposer = proposer;
   }
 
-  /** Serves Lock.Lock: answers when the caller holds the lock. */
+  /** Serves Lock.Lock: responds once the caller owns the lock. */
   public void lock(CallContext context, LockRequest request, ReplyStream replies) {
     KeyQueue.Claim claim =
         new KeyQueue.Claim(request.getName(), request.getLease(), null, EtcdError.SESSION_EXPIRED);
@@ -44,7 +43,7 @@ public final class LockService {
         });
   }
 
-  /** Serves Lock.Unlock: deletes the key of a holder. It succeeds even without such a key. */
+  /** Serves Lock.Unlock: deletes the owner's key. Succeeds even if the key does not exist. */
   public Future<ReplyBuffer> unlock(CallContext context, UnlockRequest request) {
     return client
         .delete(context, request.getKey())

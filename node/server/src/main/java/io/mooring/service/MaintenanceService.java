@@ -52,15 +52,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * etcd's Maintenance service: status, alarms, hashes, snapshots and transfers of leadership. One
- * for each client loop.
+ * etcd's Maintenance service: status, alarms, hashes, backups and leadership transfer. Each client
+ * event loop has its own instance.
  */
 public final class MaintenanceService {
 
-  /** What etcd accepts as a version: {@code 3.6}, {@code 3.6.1} or {@code 3.6.1-rc.1}. */
+  /** The version formats that etcd accepts: {@code 3.6}, {@code 3.6.1} or {@code 3.6.1-rc.1}. */
   private static final Pattern VERSION = Pattern.compile("\\d+\\.\\d+(\\.\\d+([-+].*)?)?");
 
-  /** How long a snapshot waits for the leader's confirmation, before it is made without. */
+  /** How long a backup waits for ReadIndex before it proceeds with this member's own state. */
   private static final long SNAPSHOT_CONFIRMATION_NS = TimeUnit.SECONDS.toNanos(3);
 
   private final Consensus consensus;
@@ -74,12 +74,12 @@ public final class MaintenanceService {
   private final BooleanSupplier disputed;
   private final @Nullable Auditor auditor;
 
-  /** Interrupts each backup, hash and defragmentation in progress. */
+  /** Actions that interrupt the backups, hashes and defragmentations in progress. */
   private final Set<Runnable> longCalls = new HashSet<>();
 
   private boolean stopped;
 
-  /** Creates the service of a loop; only the scans of the whole store are shared by all loops. */
+  /** Creates the service for one event loop. Only {@code scans} is shared by all loops. */
   public MaintenanceService(
       Consensus consensus,
       AccessControl access,
@@ -143,7 +143,7 @@ public final class MaintenanceService {
   }
 
   /**
-   * Serves Maintenance.Defragment, for this member's own store. As in etcd the response has no
+   * Serves Maintenance.Defragment for this member's own store. As in etcd, the response has no
    * header.
    */
   public Future<ReplyBuffer> defragment(CallContext context, DefragmentRequest request) {
@@ -156,7 +156,7 @@ public final class MaintenanceService {
   /**
    * Serves Maintenance.HashKV from this member's own state.
    *
-   * @param ended whether the call has ended, which ends the work for it
+   * @param ended whether the call has ended, which cancels the work
    */
   public Future<ReplyBuffer> hashKv(
       CallContext context, HashKVRequest request, BooleanSupplier ended) {
@@ -168,7 +168,10 @@ public final class MaintenanceService {
                     .map(hash -> proposer.reply(response(hash), view.revision())));
   }
 
-  /** Serves Maintenance.Hash from this member's own state, with the same parameters. */
+  /**
+   * Serves Maintenance.Hash from this member's own state. The parameters are as for {@link
+   * #hashKv}.
+   */
   public Future<ReplyBuffer> hash(CallContext context, HashRequest request, BooleanSupplier ended) {
     return access
         .local(context, () -> Access.need(Access.Need.ROOT))
@@ -210,10 +213,10 @@ public final class MaintenanceService {
   }
 
   /**
-   * Serves Maintenance.Snapshot, with a file that etcd can open. As in etcd the messages have no
-   * header. Unlike etcd's, the file has every write that was acknowledged before the call, if a
-   * leader confirms that in time. Otherwise it has this member's own state, since a cluster without
-   * a majority needs its backup most.
+   * Serves Maintenance.Snapshot with a file that etcd can open. As in etcd, the messages have no
+   * header. Unlike in etcd, the file contains every write acknowledged before the call, provided
+   * that ReadIndex completes in time. Otherwise it contains this member's own state, because a
+   * backup is needed most when the cluster has lost its quorum.
    */
   public void snapshot(CallContext context, SnapshotRequest request, ReplyStream replies) {
     long beganUnixSeconds = unixSeconds.getAsLong();
@@ -232,13 +235,19 @@ public final class MaintenanceService {
                     }));
   }
 
-  /** The audit log has a download from its start, since a part of it already reveals data. */
+  /**
+   * Checks permission for a backup. The download is audited when it starts, because even a partial
+   * download reveals data.
+   */
   private Future<View> permitBackup(CallContext context) {
     Supplier<Future<View>> check = () -> access.local(context, () -> Access.need(Access.Need.ROOT));
     return auditor == null ? check.get() : auditor.administer(context, Changes.ofBackup(), check);
   }
 
-  /** Returns whether this member now has every acknowledged write. Never fails. */
+  /**
+   * Tries to catch up with ReadIndex, and returns whether this member has every acknowledged write.
+   * Never fails.
+   */
   private Future<Boolean> catchUp(CallContext context) {
     if (consensus.status().leaderId() == 0) {
       return Future.succeededFuture(false);
@@ -246,7 +255,10 @@ public final class MaintenanceService {
     long nowNs = context.loop().nowNs();
     long waitNs = SNAPSHOT_CONFIRMATION_NS;
     if (context.deadlineNs() != CallContext.NO_DEADLINE) {
-      waitNs = Math.min(waitNs, (context.deadlineNs() - nowNs) / 4); // most is for the download
+      waitNs =
+          Math.min(
+              waitNs,
+              (context.deadlineNs() - nowNs) / 4); // Leave most of the time for the download.
     }
     return consensus.linearizable(context.loop(), nowNs + waitNs).map(true).otherwise(false);
   }
@@ -255,7 +267,7 @@ public final class MaintenanceService {
     Runnable interrupt =
         () -> {
           if (replies.full()) {
-            replies.reset(); // the status would wait behind the unread data
+            replies.reset(); // The status would be queued behind the unread data.
           } else {
             replies.fail(EtcdError.STOPPED);
           }
@@ -277,7 +289,7 @@ public final class MaintenanceService {
             });
   }
 
-  /** Reads and sends one batch after another, and pauses while the client does not keep up. */
+  /** Reads and sends one batch at a time, and pauses while the client is not keeping up. */
   private void sendNext(OutgoingDatabase database, ReplyStream replies, Runnable onSent) {
     if (replies.isClosed()) {
       return;
@@ -296,7 +308,7 @@ public final class MaintenanceService {
         .onSuccess(
             batch -> {
               if (!batch.last()) {
-                sendNext(database, replies, onSent); // reads while this batch is being sent
+                sendNext(database, replies, onSent); // Read ahead while this batch is being sent.
               }
               batch.messages().forEach(message -> replies.send(ReplyBuffer.of(message)));
               if (batch.last()) {
@@ -308,7 +320,8 @@ public final class MaintenanceService {
 
   /**
    * Serves Maintenance.Downgrade. There is no older version whose members could join, so every
-   * target is refused as etcd refuses a wrong one, and there is never anything to cancel.
+   * target is rejected with etcd's error for an invalid target, and there is never anything to
+   * cancel.
    */
   public Future<ReplyBuffer> downgrade(CallContext context, DowngradeRequest request) {
     return access
@@ -334,7 +347,10 @@ public final class MaintenanceService {
             });
   }
 
-  /** Serves Maintenance.MoveLeader on the leader, which transfers leadership to another voter. */
+  /**
+   * Serves Maintenance.MoveLeader on the leader, which transfers leadership to another voting
+   * member.
+   */
   public Future<ReplyBuffer> moveLeader(CallContext context, MoveLeaderRequest request) {
     return access
         .local(context, () -> Access.need(Access.Need.ROOT))

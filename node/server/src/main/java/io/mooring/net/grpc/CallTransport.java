@@ -7,48 +7,48 @@ import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol that carries one {@link Call}: gRPC, or JSON in the gateway. It writes the messages
- * and the end of the call for the client, and reports to the call what the client sends.
+ * The protocol that carries one {@link Call}: gRPC, or the gateway's JSON. It writes the call's
+ * messages and final status to the client, and passes what the client sends to the call.
  *
- * <p>All methods are called on the client loop, and none after {@link #finish} or {@link #end} but
- * {@link #reset} and {@link #closed}. They may throw if the client has left and the call has not
- * been notified yet.
+ * <p>All methods are called on the client event loop. After {@link #finish} or {@link #end}, only
+ * {@link #reset} and {@link #closed} may be called. Methods may throw if the client has left and
+ * the call has not been notified yet.
  */
 public interface CallTransport {
 
   /**
-   * Writes one message of a stream.
+   * Writes one stream message.
    *
    * @param message encoded protobuf, which the transport may read until the future completes
-   * @return completes when the message has been written, or never will be
+   * @return a future that completes once the message has been written, or can no longer be
    */
   Future<Void> write(WireBuffer message);
 
-  /** Returns the IP address of the client; empty if it is not known. */
+  /** Returns the client's IP address, or an empty string if it is unknown. */
   String clientAddress();
 
-  /** Returns the holder of the connection. */
+  /** Returns the identity of the connection's client. */
   Holder holder();
 
-  /** Whether the transport has {@link #writePart}. */
+  /** Returns whether the transport supports {@link #writePart}. */
   default boolean writesParts() {
     return false;
   }
 
   /**
-   * Writes a part of a stream's message; otherwise like {@link #write}.
+   * Like {@link #write}, but writes part of a stream message.
    *
-   * @param messageBytes size of the whole message with its first part, and 0 with the others
+   * @param messageBytes the size of the whole message for the first part, and 0 for the other parts
    */
   default Future<Void> writePart(WireBuffer part, int messageBytes) {
     throw new UnsupportedOperationException("this transport writes only whole messages");
   }
 
   /**
-   * Writes the only message of a call, and ends the call with status OK.
+   * Writes the call's only message and ends the call with status OK.
    *
    * @param message as for {@link #write}
-   * @param progress runs when the client has taken a part of a large message
+   * @param progress runs each time the client has read part of a large message
    * @return as for {@link #write}
    */
   Future<Void> finish(WireBuffer message, Runnable progress);
@@ -60,21 +60,21 @@ public interface CallTransport {
    */
   Future<Void> end(@Nullable WireError error);
 
-  /** Ends the exchange at once, because the client does not take what was written. */
+  /** Aborts the exchange immediately, because the client is not reading. */
   void reset();
 
-  /** Called once when the call has closed, in whatever way. Nothing more is read for it. */
+  /** Called once when the call has closed for any reason. No more requests are read for it. */
   void closed();
 
-  /** Whether the client reads more slowly than messages are written. */
+  /** Returns whether the write queue is full because the client reads too slowly. */
   boolean full();
 
-  /** Sets what runs each time a {@link #full} transport can take more messages. */
+  /** Sets the action to run each time a {@link #full} transport becomes writable again. */
   void onDrain(Runnable action);
 
-  /** Stops reading from the client. Some requests that have arrived may still be delivered. */
+  /** Stops reading from the client. Requests that have already arrived may still be delivered. */
   void pauseRequests();
 
-  /** Continues to read. */
+  /** Resumes reading from the client. */
   void resumeRequests();
 }

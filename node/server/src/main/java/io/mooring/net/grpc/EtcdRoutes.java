@@ -72,12 +72,12 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Routes the RPCs of etcd's API to the methods of the services. */
+/** Routes the RPCs of etcd's API to service methods. */
 public final class EtcdRoutes {
 
   private EtcdRoutes() {}
 
-  /** Adds the RPCs of all services. */
+  /** Adds the routes for all services. */
   public static void addAll(GrpcRoutes routes, ServiceFactory.Services services) {
     kv(routes, services.kv());
     watch(routes, services.watch());
@@ -264,7 +264,10 @@ public final class EtcdRoutes {
             auth.propose(context, toCommand.apply(AuthCommand.newBuilder(), request)));
   }
 
-  /** Wraps a method that may end without a proposal, which is where the audit log is written. */
+  /**
+   * Audits a method that may complete without a proposal. Other methods are audited when they
+   * propose.
+   */
   private static <Q> UnaryMethod<Q> audited(
       @Nullable Auditor auditor, UnaryMethod<Q> method, Function<Q, JsonObject> change) {
     if (auditor == null) {

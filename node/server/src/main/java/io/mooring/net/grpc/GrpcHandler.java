@@ -12,9 +12,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the gRPC requests of one client loop. It checks their headers, and starts a {@link
- * UnaryCall} or a {@link StreamCall}, which decodes the messages and calls the service method from
- * {@link GrpcRoutes}.
+ * Receives the gRPC requests of one client event loop. It validates their headers and starts a
+ * {@link UnaryCall} or a {@link StreamCall}, which decodes the messages and invokes the service
+ * method from {@link GrpcRoutes}.
  */
 public final class GrpcHandler {
 
@@ -28,9 +28,10 @@ public final class GrpcHandler {
   private final GrpcRoutes routes;
 
   /**
-   * Creates the handler of a loop.
+   * Creates the handler for one event loop.
    *
-   * @param requests limits the request messages; shared by all loops of the member, like the stats
+   * @param requests limits request messages; shared by all of the member's event loops, as is
+   *     {@code stats}
    */
   public GrpcHandler(
       Loop loop,
@@ -45,21 +46,21 @@ public final class GrpcHandler {
     this.routes = routes;
   }
 
-  /** The calls of this loop, which other protocols may add to. */
+  /** Returns this event loop's dispatcher, through which other protocols can also start calls. */
   public CallDispatcher calls() {
     return calls;
   }
 
-  /** Whether the content type of a request is gRPC. */
+  /** Returns whether a request has a gRPC content type. */
   public static boolean isGrpc(Http2Headers headers) {
     CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
     return type != null && type.toString().startsWith(GrpcTransport.CONTENT_TYPE);
   }
 
   /**
-   * Serves a request that {@link #isGrpc}.
+   * Serves a request for which {@link #isGrpc} is true.
    *
-   * @param certificateUser the user that the client's certificate stands for, or null
+   * @param certificateUser the user that the client's certificate identifies, or null
    */
   public void handle(ServerStream stream, Http2Headers headers, @Nullable String certificateUser) {
     CallMetadata metadata = CallMetadata.of(name -> Objects.toString(headers.get(name), null));
@@ -81,7 +82,7 @@ public final class GrpcHandler {
     }
     GrpcTransport transport =
         new GrpcTransport(stream, encoding.equals(GZIP), requests, calls.loop());
-    // A gateway in front of this member has a certificate that says nothing about its clients.
+    // The certificate of a gateway in front of this member does not identify the gateway's clients.
     String user =
         certificateUser == null || headers.contains(FROM_GATEWAY) ? null : certificateUser;
     Call<?> call =
@@ -90,11 +91,14 @@ public final class GrpcHandler {
     call.start();
   }
 
-  /** Returns why a request is not valid gRPC, or null. The order is that of grpc-go. */
+  /**
+   * Returns why a request is not valid gRPC, or null. The checks run in the same order as in
+   * grpc-go.
+   */
   private static @Nullable BadHeaders check(Http2Headers headers, CallMetadata metadata) {
     CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
     if (!isPlainGrpc(type)) {
-      return BadHeaders.contentType(type); // such as gRPC-Web
+      return BadHeaders.contentType(type); // For example, gRPC-Web.
     }
     if (metadata.timeoutNs() == CallMetadata.MALFORMED_TIMEOUT) {
       return BadHeaders.timeout(headers.get(CallMetadata.TIMEOUT));

@@ -6,16 +6,15 @@ package io.mooring.net.grpc;
  * @param service the full service name, such as {@code etcdserverpb.KV}
  * @param name the method name, such as {@code Put}
  * @param kind whether each side sends one message or a stream
- * @param path the path of its requests, such as {@code /etcdserverpb.KV/Put}
+ * @param path the request path, such as {@code /etcdserverpb.KV/Put}
  */
 public record GrpcMethod(String service, String name, Kind kind, String path) {
 
-  /** Creates a method with the path that gRPC gives it. */
+  /** Creates a method with the standard gRPC path. */
   public GrpcMethod(String service, String name, Kind kind) {
     this(service, name, kind, "/" + service + "/" + name);
   }
 
-  /** The kinds of calls. */
   public enum Kind {
     UNARY("unary"),
     CLIENT_STREAM("client_stream"),
@@ -28,7 +27,7 @@ public record GrpcMethod(String service, String name, Kind kind, String path) {
       this.label = label;
     }
 
-    /** The value of the metrics label {@code grpc_type}. */
+    /** Returns the value of the {@code grpc_type} metric label. */
     public String label() {
       return label;
     }

@@ -15,64 +15,67 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps each RPC to the service method that answers it. Each client loop has its own table, because
- * services keep state of their loop. It is complete before the server listens.
+ * Maps each RPC to the service method that handles it. Each client event loop has its own table,
+ * because services keep per-loop state. The table is complete before the server starts listening.
  */
 public final class GrpcRoutes {
 
   private final Map<String, Route<?>> byPath = new LinkedHashMap<>();
   private final LearnerGuard learnerGuard;
 
-  /** Creates an empty table; every call is first checked by the guard. */
+  /** Creates an empty table. {@code learnerGuard} checks every call first. */
   public GrpcRoutes(LearnerGuard learnerGuard) {
     this.learnerGuard = learnerGuard;
   }
 
-  /** A service method that answers one request with one reply. Called on the client loop. */
+  /** A service method with one request and one response. Called on the client event loop. */
   @FunctionalInterface
   public interface UnaryMethod<Q> {
     /**
-     * Answers a request.
+     * Handles a request.
      *
-     * @return the reply, on the client loop; fails with an {@link
-     *     io.mooring.api.error.EtcdException} to refuse the request
+     * @return the response, completed on the client event loop; fails with an {@link
+     *     io.mooring.api.error.EtcdException} to reject the request
      */
     Future<ReplyBuffer> call(CallContext context, Q request);
   }
 
-  /** A {@link UnaryMethod} that works for so long that it stops when its client has left. */
+  /** A long-running {@link UnaryMethod} that stops working once its client has left. */
   @FunctionalInterface
   public interface LongUnaryMethod<Q> {
     /**
-     * Answers a request, like {@link UnaryMethod#call}.
+     * Handles a request, like {@link UnaryMethod#call}.
      *
-     * @param ended whether the call has ended, by its client or its deadline; asked on the loop
+     * @param ended whether the client has left or the deadline has expired; must be polled on the
+     *     event loop
      */
     Future<ReplyBuffer> call(CallContext context, Q request, BooleanSupplier ended);
   }
 
-  /** A service method that answers one request with many replies. Called on the client loop. */
+  /**
+   * A service method with one request and a stream of responses. Called on the client event loop.
+   */
   @FunctionalInterface
   public interface ServerStreamMethod<Q> {
-    /** Starts to answer; the service ends or fails the stream later. */
+    /** Starts responding. The service ends or fails the stream later. */
     void call(CallContext context, Q request, ReplyStream replies);
   }
 
-  /** A service method with a stream in both directions. Called on the client loop. */
+  /** A bidirectional streaming service method. Called on the client event loop. */
   @FunctionalInterface
   public interface BidiMethod<Q> {
     /**
-     * Accepts a call, before its first message has arrived.
+     * Accepts a call before its first message arrives.
      *
-     * @return handles the client's messages
+     * @return the handler for the client's messages
      */
     RequestHandler<Q> open(CallContext context, ReplyStream replies);
   }
 
   /**
-   * One RPC that is served. Exactly one of the three methods is not null.
+   * One served RPC. Exactly one of the three service methods is non-null.
    *
-   * @param endless whether calls have no end of their own, so that only their clients end them
+   * @param endless whether a call may stay open until the client ends it
    */
   record Route<Q extends Message>(
       GrpcMethod method,
@@ -85,14 +88,15 @@ public final class GrpcRoutes {
   /**
    * Adds a unary RPC.
    *
-   * @param path such as {@code /etcdserverpb.KV/Put}; must be in the API and not yet in this table
+   * @param path a path such as {@code /etcdserverpb.KV/Put}; must be part of the API and not yet in
+   *     this table
    */
   public <Q extends Message> GrpcRoutes unary(
       String path, Parser<Q> parser, UnaryMethod<Q> handler) {
     return longUnary(path, parser, (context, request, ended) -> handler.call(context, request));
   }
 
-  /** Adds a unary RPC that stops its work when the client has left. */
+  /** Adds a long-running unary RPC that stops working once the client has left. */
   public <Q extends Message> GrpcRoutes longUnary(
       String path, Parser<Q> parser, LongUnaryMethod<Q> handler) {
     return add(
@@ -101,7 +105,7 @@ public final class GrpcRoutes {
         m -> new Route<>(m, typeOf(m, parser), handler, null, null, false));
   }
 
-  /** Adds an RPC that answers one request with a stream. */
+  /** Adds a server-streaming RPC. */
   public <Q extends Message> GrpcRoutes serverStream(
       String path, Parser<Q> parser, ServerStreamMethod<Q> handler) {
     return add(
@@ -110,7 +114,7 @@ public final class GrpcRoutes {
         m -> new Route<>(m, typeOf(m, parser), null, handler, null, false));
   }
 
-  /** Adds an RPC that answers one request with a stream which only the client ends. */
+  /** Adds a server-streaming RPC whose stream stays open until the client ends it. */
   public <Q extends Message> GrpcRoutes endlessStream(
       String path, Parser<Q> parser, ServerStreamMethod<Q> handler) {
     return add(
@@ -120,8 +124,9 @@ public final class GrpcRoutes {
   }
 
   /**
-   * Adds a unary RPC that may wait for other clients, for example for a lock. The method sends one
-   * reply and ends the call. It can see that the client gives up, with {@link ReplyStream#onClose}.
+   * Adds a unary RPC that may wait for other clients, for example to acquire a lock. The method
+   * sends one response and ends the call. It can use {@link ReplyStream#onClose} to detect that the
+   * client has given up.
    */
   public <Q extends Message> GrpcRoutes waiting(
       String path, Parser<Q> parser, ServerStreamMethod<Q> handler) {
@@ -131,7 +136,7 @@ public final class GrpcRoutes {
         m -> new Route<>(m, typeOf(m, parser), null, handler, null, true));
   }
 
-  /** Adds an RPC with streams in both directions. */
+  /** Adds a bidirectional streaming RPC. */
   public <Q extends Message> GrpcRoutes bidi(String path, Parser<Q> parser, BidiMethod<Q> handler) {
     return add(
         path,
@@ -143,7 +148,7 @@ public final class GrpcRoutes {
     return learnerGuard;
   }
 
-  /** All routes; read only. */
+  /** Returns all routes by path. Callers must not modify the map. */
   Map<String, Route<?>> byPath() {
     return byPath;
   }

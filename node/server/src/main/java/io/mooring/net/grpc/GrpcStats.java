@@ -10,8 +10,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts gRPC calls, messages and bytes over all client loops of a member. A request increments
- * counters directly, without a lookup by label. Any thread.
+ * Counts gRPC calls, messages and bytes across all of a member's client event loops. Requests
+ * increment the counters directly, without a label lookup. Thread-safe.
  */
 public final class GrpcStats {
 
@@ -26,26 +26,26 @@ public final class GrpcStats {
   private final LongAdder receivedBytes = new LongAdder();
   private final LongAdder sentBytes = new LongAdder();
 
-  /** Counts the calls by clients of one API version. */
+  /** Counts the calls from clients that report one API version. */
   public static final class RequestsByClient {
     private final LongAdder unary = new LongAdder();
     private final LongAdder stream = new LongAdder();
 
-    /** Unary calls that have begun. */
+    /** Returns the number of unary calls started. */
     public long unary() {
       return unary.sum();
     }
 
-    /** Streams that have begun. */
+    /** Returns the number of streams started. */
     public long stream() {
       return stream.sum();
     }
   }
 
   /**
-   * Creates counters for every RPC of the API.
+   * Creates counters for every RPC in the API.
    *
-   * @param timed whether to record the durations of calls too
+   * @param timed whether to also record call durations
    */
   public GrpcStats(boolean timed) {
     this.timed = timed;
@@ -61,8 +61,8 @@ public final class GrpcStats {
   }
 
   /**
-   * Returns the calls that failed for the client because the server was unavailable, overloaded or
-   * too slow. A stream that its client has cancelled does not count.
+   * Returns the number of calls that failed because the server was unavailable, overloaded or too
+   * slow. Streams that the client canceled do not count.
    */
   public long failedCalls() {
     long failed = 0;
@@ -78,22 +78,22 @@ public final class GrpcStats {
     return failed;
   }
 
-  /** Passes the counts to the visitor by the API version that clients send. */
+  /** Passes each client API version and its counts to the visitor. */
   public void forEachClient(BiConsumer<String, RequestsByClient> visitor) {
     clients.forEach(visitor);
   }
 
-  /** Whether the durations of calls are recorded. */
+  /** Returns whether call durations are recorded. */
   public boolean timed() {
     return timed;
   }
 
-  /** Bytes of all request messages. */
+  /** Returns the total size of all request messages. */
   public long receivedBytes() {
     return receivedBytes.sum();
   }
 
-  /** Bytes of all reply messages. */
+  /** Returns the total size of all response messages. */
   public long sentBytes() {
     return sentBytes.sum();
   }
@@ -107,8 +107,8 @@ public final class GrpcStats {
   }
 
   /**
-   * Counts a call by its client's version. Clients may send any text as the version, so at most 32
-   * short ones are counted separately.
+   * Counts a call under its client's API version. Clients can send arbitrary text as the version,
+   * so only up to 32 short versions are counted separately.
    */
   void clientCall(@Nullable String version, boolean unary) {
     RequestsByClient client = unknownClient;

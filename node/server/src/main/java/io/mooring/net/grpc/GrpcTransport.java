@@ -22,8 +22,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries a {@link Call} over a stream of HTTP/2. A response is headers, messages, and trailers
- * with the status. Each message has gRPC's prefix:
+ * Carries a {@link Call} over an HTTP/2 stream. A response consists of headers, messages, and
+ * trailers that contain the status. Each message has gRPC's prefix:
  *
  * <pre>
  * | 0 not compressed | length, 4 | message |
@@ -37,7 +37,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   private static final HeaderBlock HEADERS = HeaderBlock.of(RESPONSE_FIELDS.toArray(String[]::new));
   private static final HeaderBlock OK = status(List.of(), Ending.OK);
 
-  /** Under overload most calls end like this, so it must cost little. */
+  /** Pre-encoded, because most calls end with this status under overload. */
   private static final HeaderBlock OVERLOADED =
       status(RESPONSE_FIELDS, StatusMapper.of(EtcdError.TOO_MANY_REQUESTS));
 
@@ -54,14 +54,14 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   private final MessageReader messages;
   private Runnable onDrain = NOTHING;
 
-  @SuppressWarnings("NullAway.Init") // set by deliverTo
+  @SuppressWarnings("NullAway.Init") // Set by deliverTo.
   private Call<?> call;
 
   /**
-   * Creates the transport of a request.
+   * Creates the transport for one request.
    *
-   * @param gzip whether the request messages may be compressed
-   * @param requests limits the request messages
+   * @param gzip whether request messages may be compressed
+   * @param requests limits request messages
    */
   GrpcTransport(ServerStream stream, boolean gzip, LargeRequests requests, Loop loop) {
     this.stream = stream;
@@ -72,7 +72,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
 
   // From the client to the call
 
-  /** Reports from now on to the call what the client does. */
+  /** Starts delivering the stream's messages and events to the call. */
   void deliverTo(Call<?> receiver) {
     call = receiver;
     stream.listen(this);
@@ -91,7 +91,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   @Override
   public void onMessage(byte[] message, boolean compressed) {
     if (call.route().bidi() == null) {
-      messages.stop(); // a second message would be ignored
+      messages.stop(); // A second message would be ignored.
     }
     if (call.route().unary() != null) {
       deliver(message, compressed, messages.hasShare() && !compressed);
@@ -226,7 +226,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
     if (!stream.answered() && error == EtcdError.TOO_MANY_REQUESTS) {
       stream.writeHeaders(OVERLOADED, true);
     } else if (!stream.answered()) {
-      // The headers of a call that has sent nothing are its trailers, too.
+      // Trailers-Only: a call that has sent nothing puts its status in the headers.
       Ending ending = error == null ? Ending.OK : StatusMapper.of(error);
       stream.writeHeaders(status(RESPONSE_FIELDS, ending), true);
     } else {
@@ -235,7 +235,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
     return Future.succeededFuture();
   }
 
-  /** Answers a request for which no call is created. */
+  /** Rejects a request without creating a call. */
   static void refuse(ServerStream stream, BadHeaders reason) {
     List<String> fields =
         List.of(":status", String.valueOf(reason.httpStatus()), "content-type", CONTENT_TYPE);
@@ -254,8 +254,8 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   @Override
   public void reset() {
     // gRPC reports this code as INTERNAL, after which etcd's clients resume their watches. They
-    // give
-    // up after ENHANCE_YOUR_CALM and CANCEL, and REFUSED_STREAM would say that nothing was done.
+    // give up after ENHANCE_YOUR_CALM or CANCEL, and REFUSED_STREAM would imply that nothing was
+    // processed.
     stream.reset(Http2Error.INTERNAL_ERROR.code());
   }
 

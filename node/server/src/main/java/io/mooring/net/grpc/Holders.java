@@ -7,7 +7,7 @@ import io.netty.util.AttributeKey;
 import io.vertx.core.http.HttpServerRequest;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the {@link Holder} of a client's connection in its channel. */
+/** Stores a client connection's {@link Holder} as a channel attribute. */
 public final class Holders {
 
   private static final AttributeKey<Holder> KEY = AttributeKey.valueOf(Holder.class.getName());
@@ -18,7 +18,10 @@ public final class Holders {
     channel.attr(KEY).set(holder);
   }
 
-  /** Returns the holder of a connection; the member, unless it came to a client port. */
+  /**
+   * Returns a connection's holder, or {@link Holder#MEMBER} if it is not a connection to a client
+   * port.
+   */
   public static Holder of(@Nullable Channel channel) {
     Holder holder = channel == null ? null : channel.attr(KEY).get();
     return holder == null ? Holder.MEMBER : holder;

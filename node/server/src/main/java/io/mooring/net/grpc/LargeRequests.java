@@ -9,22 +9,25 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets large request messages wait for memory, so that many large writes at once are neither
- * refused nor fill the heap.
+ * Queues large request messages until memory is available, so that many concurrent large writes are
+ * neither rejected nor able to fill the heap.
  *
- * <p>A message that comes in one HTTP/2 frame, of up to 16 KiB, is free. A larger one needs a share
- * of its size. Without a share it waits: its client may send what fits into the flow-control window
- * and no more. Shares are given in the order of the requests, and returned when the call has ended.
- * Only when too many calls wait is one refused.
+ * <p>A message that arrives in one HTTP/2 frame (up to 16 KiB) needs no reservation. A larger one
+ * must first reserve its size as a {@link Share}. While it waits, its client can send only what
+ * fits in the flow-control window. Reservations are granted in arrival order, and released when the
+ * call ends. A call is rejected only if too many are already waiting.
  *
- * <p>One for all client loops of a member. Any thread.
+ * <p>Shared by all of a member's client event loops. Thread-safe.
  */
 public final class LargeRequests {
 
-  /** Refuses a call because too many others wait for a share. Nothing of it was carried out. */
+  /**
+   * The error for a call that is rejected because too many others are waiting for memory. No part
+   * of the call was executed.
+   */
   public static final WireError REFUSAL = MooringError.TOO_MANY_LARGE_REQUESTS.error();
 
-  /** A message is held as it was received, and as it is parsed. */
+  /** A message is in memory twice: as received, and as parsed. */
   private static final int COPIES = 2;
 
   private final int maxMessageBytes;
@@ -36,10 +39,10 @@ public final class LargeRequests {
   /**
    * Creates an empty queue.
    *
-   * @param maxMessageBytes size of a message, after decompression
-   * @param windowBytes what a client may send of a message that waits
-   * @param memory counts the messages that have a share; a single one always gets it
-   * @param waitingMemory counts the windows of those that wait
+   * @param maxMessageBytes the maximum message size, after decompression
+   * @param windowBytes how much of a waiting message a client may send
+   * @param memory accounts for granted reservations; a single message always fits
+   * @param waitingMemory accounts for the flow-control windows of waiting messages
    */
   public LargeRequests(
       int maxMessageBytes, int windowBytes, MemoryAccount memory, MemoryAccount waitingMemory) {
@@ -49,27 +52,28 @@ public final class LargeRequests {
     this.waitingMemory = waitingMemory;
   }
 
-  /** The size of the largest message, after decompression. */
+  /** Returns the maximum message size, after decompression. */
   int maxMessageBytes() {
     return maxMessageBytes;
   }
 
-  /** Bytes of messages that have a share, for metrics. */
+  /** Returns the total size of the messages whose reservation is granted, for metrics. */
   public long usedBytes() {
     return memory.usedBytes() / COPIES;
   }
 
-  /** Messages that wait for a share, for metrics. */
+  /** Returns the number of messages waiting for memory, for metrics. */
   public int waiting() {
     return (int) (waitingMemory.usedBytes() / windowBytes);
   }
 
   /**
-   * Asks for the share of a message.
+   * Requests a memory reservation for a message.
    *
-   * @param loop runs {@code whenGranted}; the share is confined to it
-   * @param whenGranted called later, unless the share was granted immediately or closed before
-   * @return null if too many messages wait
+   * @param loop runs {@code whenGranted}; the reservation is confined to this loop
+   * @param whenGranted called later, unless the reservation is granted immediately or is closed
+   *     first
+   * @return null if too many messages are waiting
    */
   @Nullable Share request(int bytes, Loop loop, Runnable whenGranted) {
     Share share = new Share(bytes, loop, whenGranted);
@@ -81,7 +85,7 @@ public final class LargeRequests {
       return null;
     }
     waiting.add(share);
-    // The last bytes may have been returned before the share was in the queue.
+    // The last memory may have been released just before this reservation was queued.
     grantWaiting();
     return share;
   }
@@ -98,18 +102,18 @@ public final class LargeRequests {
   private void grantWaiting() {
     for (Share next = waiting.peek(); next != null; next = waiting.peek()) {
       if (!tryTake(next.bytes)) {
-        return; // the next return of bytes calls this method again
+        return; // The next release calls this method again.
       }
       if (waiting.remove(next)) {
         waitingMemory.release(windowBytes);
         next.loop.execute(next::grant);
       } else {
-        memory.release((long) COPIES * next.bytes); // another thread has removed it
+        memory.release((long) COPIES * next.bytes); // Another thread removed it first.
       }
     }
   }
 
-  /** A message's memory. Confined to the loop of its call. */
+  /** The memory reservation for one message. Confined to its call's event loop. */
   final class Share {
 
     private final int bytes;
@@ -124,7 +128,7 @@ public final class LargeRequests {
       this.whenGranted = whenGranted;
     }
 
-    /** Whether the message may be received. */
+    /** Returns whether the message may be received. */
     boolean granted() {
       return granted;
     }
@@ -138,16 +142,16 @@ public final class LargeRequests {
       }
     }
 
-    /** Returns the bytes, or stops waiting for them. To be called once. */
+    /** Releases the memory, or stops waiting for it. Must be called only once. */
     void close() {
       closed = true;
       if (granted) {
         giveBack(bytes);
       } else if (waiting.remove(this)) {
         waitingMemory.release(windowBytes);
-        grantWaiting(); // a smaller message may fit now
+        grantWaiting(); // A smaller message may fit now.
       }
-      // Otherwise grant() is on its way, and returns the bytes.
+      // Otherwise grant() is already scheduled, and will release the memory.
     }
   }
 }

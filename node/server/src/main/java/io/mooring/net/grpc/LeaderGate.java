@@ -9,13 +9,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Holds new calls that require a leader while an election is under way.
+ * Delays new calls that require a leader while an election is in progress.
  *
  * <p>Followers drop a dead leader as soon as its connections break, which is also when its clients
- * reconnect to them. Those clients treat "no leader" as final and end their watches. A follower of
- * etcd needs an election timeout to notice the loss, so no call is refused earlier than that here.
+ * reconnect to them. Those clients treat "no leader" as fatal and close their watches. An etcd
+ * follower takes an election timeout to notice the loss, so this gate does not reject a call any
+ * sooner.
  *
- * <p>One for each client loop, and confined to it.
+ * <p>Each client event loop has its own instance, confined to that loop.
  */
 public final class LeaderGate {
 
@@ -25,19 +26,19 @@ public final class LeaderGate {
   private final LongSupplier leaderlessNs;
   private final long electionTimeoutNs;
 
-  /** In the order of arrival. Bounded by the limits on connections and streams. */
+  /** In arrival order. Bounded by the connection and stream limits. */
   private final Set<Waiter> waiters = new LinkedHashSet<>();
 
-  /** A call that is held. */
+  /** A call that is waiting for a leader. */
   interface Waiter {
-    /** Called once, when there is a leader or there has been none for an election timeout. */
+    /** Called once, when a leader is known or there has been none for an election timeout. */
     void released(boolean hasLeader);
   }
 
   /**
-   * Creates the gate of a loop.
+   * Creates the gate for one event loop.
    *
-   * @param leaderlessNs for how long this member has known no leader, 0 while it knows one; must
+   * @param leaderlessNs how long this member has been without a leader, or 0 if it has one; must
    *     not block
    */
   public LeaderGate(Loop loop, LongSupplier leaderlessNs, long electionTimeoutNs) {
@@ -50,13 +51,16 @@ public final class LeaderGate {
     return leaderlessNs.getAsLong() == 0;
   }
 
-  /** Holds a call. Releases it before this returns if the leader has been missing for long. */
+  /**
+   * Delays a call. If there has already been no leader for an election timeout, releases it before
+   * returning.
+   */
   void hold(Waiter waiter) {
     waiters.add(waiter);
     check();
   }
 
-  /** Forgets a call that has closed while it was held. */
+  /** Removes a call that closed while it was waiting. */
   void cancel(Waiter waiter) {
     waiters.remove(waiter);
   }

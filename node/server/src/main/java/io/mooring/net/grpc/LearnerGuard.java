@@ -7,11 +7,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses the calls that a learner does not serve, because its data may be far behind. A learner
- * serves only its own status, serializable ranges and backups, as in etcd
- * (server/etcdserver/api/v3rpc/interceptor.go).
+ * Rejects the calls that a learner does not serve, because its data may be far behind. As in etcd
+ * (server/etcdserver/api/v3rpc/interceptor.go), a learner serves only its own status, serializable
+ * ranges and backups.
  *
- * <p>This check comes before all others except the decoding of the message. Any client loop.
+ * <p>Only message decoding precedes this check. May be called from any client event loop.
  */
 public final class LearnerGuard {
 
@@ -21,16 +21,16 @@ public final class LearnerGuard {
   private final BooleanSupplier isLearner;
 
   /**
-   * Creates the guard of a member.
+   * Creates a member's guard.
    *
-   * @param isLearner whether this member is a learner now; called for every call, on any client
-   *     loop, must not block
+   * @param isLearner whether this member is currently a learner; called for every call, on any
+   *     client event loop, and must not block
    */
   public LearnerGuard(BooleanSupplier isLearner) {
     this.isLearner = isLearner;
   }
 
-  /** Returns why a unary call is refused, or null. */
+  /** Returns the error with which to reject a unary call, or null. */
   @Nullable WireError unary(String path, Object request) {
     boolean served =
         !isLearner.getAsBoolean()
@@ -39,7 +39,7 @@ public final class LearnerGuard {
     return served ? null : EtcdError.LEARNER_UNSUPPORTED;
   }
 
-  /** Returns why a streaming call is refused, or null. */
+  /** Returns the error with which to reject a streaming call, or null. */
   @Nullable WireError stream(String path) {
     boolean served = !isLearner.getAsBoolean() || path.equals(SNAPSHOT);
     return served ? null : EtcdError.LEARNER_UNSUPPORTED;

@@ -12,18 +12,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the request messages of one call from its HTTP/2 stream:
+ * Reads one call's request messages from its HTTP/2 stream:
  *
  * <pre>
  * | 1 if compressed | length, 4 | message | 1 if compressed | …
  * </pre>
  *
- * <p>A message that is complete in one frame is passed on at once. For a longer one the reader
- * first needs a share from {@link LargeRequests}. Until then it leaves the stream unread, so that
- * the client stops when the flow-control window is full. Then it extends the window to the whole
- * message, which arrives as fast as the network permits.
+ * <p>A message that arrives in one frame is delivered immediately. For a longer one, the reader
+ * first needs a memory reservation from {@link LargeRequests}. Until that is granted it does not
+ * consume the stream, so the client stops once the flow-control window is full. It then extends the
+ * window to cover the whole message, which arrives as fast as the network allows.
  *
- * <p>Confined to the client loop.
+ * <p>Confined to the client event loop.
  */
 final class MessageReader {
 
@@ -39,10 +39,10 @@ final class MessageReader {
   private final Loop loop;
   private final Receiver receiver;
 
-  /** What could not be passed on yet: less than a prefix, or all that follows a pause. */
+  /** Data not yet delivered: an incomplete prefix, or everything received while paused. */
   private @Nullable ByteBuf rest;
 
-  /** The message that is being received, if it is longer than a frame. */
+  /** The message being received, if it spans several frames. */
   private byte @Nullable [] body;
 
   private int bodyBytes;
@@ -53,22 +53,22 @@ final class MessageReader {
   private boolean pausedByService;
   private boolean reading;
 
-  /** Whether the request has ended, and the receiver does not know it yet. */
+  /** Whether the request has ended but the receiver has not been notified yet. */
   private boolean ended;
 
-  /** Whether further data is dropped. */
+  /** Whether further data is discarded. */
   private boolean stopped;
 
-  /** Takes the messages of a call. */
+  /** Receives a call's messages. */
   interface Receiver {
 
-    /** Takes a message, which may still be compressed. */
+    /** Receives a message, which may still be compressed. */
     void onMessage(byte[] message, boolean compressed);
 
-    /** Ends the call, because a message is larger than the limit. */
+    /** Ends the call because a message exceeds the size limit. */
     void onOversized(long bytes);
 
-    /** Ends the call, because a message cannot be received. */
+    /** Ends the call because a message cannot be received. */
     void onFault(WireError fault);
 
     /** Called after the last message. */
@@ -83,9 +83,9 @@ final class MessageReader {
   }
 
   /**
-   * Passes on the messages that a piece of the request completes.
+   * Consumes request data and delivers every message that it completes.
    *
-   * @param last whether the request ends here
+   * @param last whether this is the end of the request
    */
   void read(ByteBuf data, boolean last) {
     ended |= last;
@@ -118,12 +118,12 @@ final class MessageReader {
     }
   }
 
-  /** Stops passing on messages. */
+  /** Pauses message delivery. */
   void pause() {
     pausedByService = true;
   }
 
-  /** Passes on messages again. */
+  /** Resumes message delivery. */
   void resume() {
     pausedByService = false;
     if (!reading) {
@@ -131,13 +131,15 @@ final class MessageReader {
     }
   }
 
-  /** Drops all further messages. The last one keeps its share. */
+  /** Discards all further messages. The last delivered message keeps its reservation. */
   void stop() {
     stopped = true;
     body = null;
   }
 
-  /** Drops all further messages, and returns the share. To be called once, at the call's end. */
+  /**
+   * Discards all further messages and releases the reservation. Called once, when the call ends.
+   */
   void close() {
     stop();
     if (arrivalTimer != null) {
@@ -149,12 +151,12 @@ final class MessageReader {
     }
   }
 
-  /** Whether the last message has a share. */
+  /** Returns whether the last message has a memory reservation. */
   boolean hasShare() {
     return share != null;
   }
 
-  /** Returns the share of the last message, which was handled. */
+  /** Releases the last message's reservation, once that message has been handled. */
   void endShare() {
     if (share != null) {
       if (!share.granted()) {
@@ -169,7 +171,7 @@ final class MessageReader {
     return pausedByService || (share != null && !share.granted());
   }
 
-  /** Reads a prefix, and its message if that is complete. */
+  /** Reads a message prefix, and also the message if it is complete. */
   private void readPrefixed(ByteBuf data) {
     int format = data.readUnsignedByte();
     compressed = format == 1;
@@ -206,7 +208,7 @@ final class MessageReader {
     } else if (share.granted()) {
       beginBody(length);
     } else {
-      // The waiting bytes occupy the window of the connection, which other calls need.
+      // The unconsumed bytes occupy the connection's window, which other calls need.
       stream.connection().extendWindow(2 * stream.connection().streamWindowBytes());
     }
   }

@@ -4,7 +4,7 @@ import io.mooring.base.Histogram;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the calls and messages of one RPC over all client loops. Any thread. */
+/** Counts one RPC's calls and messages across all client event loops. Thread-safe. */
 public final class MethodStats {
 
   /** The buckets of grpc-go's own histogram, from 5 ms to 10 s. */
@@ -61,32 +61,35 @@ public final class MethodStats {
     receiveFailures.increment();
   }
 
-  /** Calls that have begun. */
+  /** Returns the number of calls started. */
   public long started() {
     return started.sum();
   }
 
-  /** Messages that could not be decoded; each of them ended its call. */
+  /** Returns the number of messages that could not be decoded. Each one ended its call. */
   public long receiveFailures() {
     return receiveFailures.sum();
   }
 
-  /** Durations from a call's headers to its end; empty unless they are recorded. */
+  /**
+   * Returns call durations, from the request headers to the end of the call. Empty unless durations
+   * are recorded.
+   */
   public Histogram handlingNs() {
     return handlingNs;
   }
 
-  /** Messages received. */
+  /** Returns the number of messages received. */
   public long received() {
     return received.sum();
   }
 
-  /** Messages sent. */
+  /** Returns the number of messages sent. */
   public long sent() {
     return sent.sum();
   }
 
-  /** Calls that have ended with this status. */
+  /** Returns the number of calls that ended with this status. */
   public long handled(GrpcStatus status) {
     return handled[status.code].sum();
   }

@@ -16,25 +16,25 @@ import io.mooring.api.etcdserverpb.TxnRequest;
 import java.io.IOException;
 
 /**
- * Measures and decodes the request messages of one RPC. Whatever a client sends becomes an object
- * or an {@link EtcdException}, within limited stack. Any thread.
+ * Measures and decodes the request messages of one RPC. Any input results in either a message or an
+ * {@link EtcdException}, using bounded stack space. Thread-safe.
  *
- * <p>Unknown fields are dropped. As objects they would take hundreds of times their size, and a
- * write would carry them into the log, where every member must decode them.
+ * <p>Unknown fields are discarded. As objects they would take hundreds of times their encoded size,
+ * and a write would carry them into the Raft log, where every member would have to decode them.
  */
 final class RequestType<Q extends Message> {
 
   /**
-   * The deepest nesting of messages. Every legal transaction fits: it has at most 128 levels, since
-   * the limit on operations shrinks by one with each level, and each level nests two messages. One
-   * message costs a few hundred bytes of stack.
+   * The maximum message nesting depth. Every valid transaction fits: it has at most 128 levels,
+   * because the operation limit shrinks by one per level, and each level nests two messages. Each
+   * nested message uses a few hundred bytes of stack.
    */
   private static final int MAX_DEPTH = 600;
 
-  /** protobuf's own words, by which alone its exception can be told from others. */
+  /** Text from protobuf's error message, which is the only way to identify that exception. */
   private static final String TOO_DEEP = "too many levels of nesting";
 
-  /** An object without its fields, and its place in a list. */
+  /** The size of an object without its fields, plus its slot in a list. */
   private static final int OBJECT_BYTES = 32;
 
   private static final int FIELD_BYTES = 8;
@@ -42,15 +42,16 @@ final class RequestType<Q extends Message> {
   private final Descriptor descriptor;
   private final Parser<Q> parser;
 
-  /** Whether the size of the object is fixed, as for a put and a range. */
+  /** Whether the decoded object has a fixed size, as put and range requests do. */
   private final boolean flat;
 
   /**
-   * What a message will take when it is decoded. Two bytes of an empty operation become an object,
-   * so the length of a message says little.
+   * The size of a message once it is decoded. The encoded length is a poor guide, because an empty
+   * operation turns two bytes into an object.
    *
-   * @param heapBytes an estimate, without the encoded message, to which keys and values refer
-   * @param operations of a transaction, in its three lists together; 0 for other messages
+   * @param heapBytes the estimated heap size, excluding the encoded message that keys and values
+   *     point into
+   * @param operations the total length of a transaction's three lists; 0 for other messages
    */
   record Size(long heapBytes, int operations) {
     private static final Size FLAT = new Size(0, 0);
@@ -69,7 +70,10 @@ final class RequestType<Q extends Message> {
     };
   }
 
-  /** Measures a message in one pass that builds no objects. Parameters as for {@link #decode}. */
+  /**
+   * Measures a message in one pass, without building objects. The parameters are as for {@link
+   * #decode}.
+   */
   Size measure(byte[] bytes, String errorPrefix) {
     if (flat) {
       return Size.FLAT;
@@ -84,11 +88,11 @@ final class RequestType<Q extends Message> {
   }
 
   /**
-   * Decodes a message. Its keys and values refer to the input, which must not change afterwards.
+   * Decodes a message. Its keys and values alias the input, which must not be modified afterward.
    *
-   * @param bytes the whole message, uncompressed
-   * @param errorPrefix how grpc-go begins the text of a decoding error, which differs between unary
-   *     calls and streams
+   * @param bytes the complete, uncompressed message
+   * @param errorPrefix grpc-go's prefix for a decoding error, which differs between unary calls and
+   *     streams
    */
   Q decode(byte[] bytes, String errorPrefix) {
     try {
@@ -122,7 +126,7 @@ final class RequestType<Q extends Message> {
     return new TransportError(Code.INTERNAL, errorPrefix + ": " + text);
   }
 
-  /** Adds up the objects that the parser would create. */
+  /** Sums the sizes of the objects that the parser would create. */
   private static final class Scan {
     private final CodedInputStream in;
     private long heapBytes;
@@ -131,7 +135,7 @@ final class RequestType<Q extends Message> {
       this.in = in;
     }
 
-    /** Reads a message, and returns how many of its own fields are objects. */
+    /** Scans a message, and returns how many of its direct fields become objects. */
     int message(Descriptor type, int depth) throws IOException {
       if (depth > MAX_DEPTH) {
         throw new IOException(TOO_DEEP);
@@ -145,7 +149,7 @@ final class RequestType<Q extends Message> {
           objects++;
           delimited(field, depth);
         } else if (!in.skipField(tag)) {
-          break; // the end of a group that has not begun
+          break; // An unmatched end-group tag.
         } else if (field != null && field.isPackable()) {
           heapBytes += OBJECT_BYTES;
         }
@@ -166,10 +170,11 @@ final class RequestType<Q extends Message> {
       }
       in.skipRawBytes(length);
       if (type == FieldDescriptor.JavaType.STRING) {
-        heapBytes += OBJECT_BYTES + 2L * length; // one character beyond Latin-1 doubles a string
+        heapBytes +=
+            OBJECT_BYTES + 2L * length; // One non-Latin-1 character doubles a string's size.
       } else if (field.isPackable()) {
         heapBytes +=
-            (long) OBJECT_BYTES / 2 * length; // a number of one byte needs no box of its own
+            (long) OBJECT_BYTES / 2 * length; // A one-byte number needs no boxed object of its own.
       }
     }
   }

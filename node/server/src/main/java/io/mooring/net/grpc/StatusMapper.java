@@ -11,19 +11,23 @@ import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Maps the causes of failed calls to errors, and errors to gRPC trailers. Nothing else does. */
+/**
+ * Maps the causes of failed calls to errors, and errors to gRPC trailers. This is the only class
+ * that does so.
+ */
 public final class StatusMapper {
 
   private static final Logger LOG = LoggerFactory.getLogger(StatusMapper.class);
   private static final char[] HEX = "0123456789ABCDEF".toCharArray();
 
   /**
-   * Some texts repeat a header of the request, and wait on the heap for a client that does not
-   * read. Encoded, this many characters still fit into the memory budgeted for a stream.
+   * Longer error texts are truncated. Some texts echo a request header, and stay on the heap while
+   * a client is not reading. This many characters, once encoded, still fit in a stream's memory
+   * budget.
    */
   private static final int MAX_TEXT_CHARS = 500;
 
-  /** A snapshot from the leader has replaced the engine during a read, or the member stops. */
+  /** A Raft snapshot replaced the engine during a read, or the member is shutting down. */
   private static final WireError ENGINE_CLOSED =
       new TransportError(
           Code.UNAVAILABLE,
@@ -32,16 +36,15 @@ public final class StatusMapper {
   private StatusMapper() {}
 
   /**
-   * The trailers of a call.
+   * A call's trailers.
    *
-   * @param message the text, percent-encoded as the header requires; empty for none
+   * @param message the error text, percent-encoded as the header requires; empty if there is none
    */
   public record Ending(GrpcStatus status, String message) {
-    /** Success. */
     public static final Ending OK = new Ending(GrpcStatus.OK, "");
   }
 
-  /** Maps an error. */
+  /** Returns the trailers for an error. */
   public static Ending of(WireError error) {
     String text = error.text();
     String shown =
@@ -50,11 +53,11 @@ public final class StatusMapper {
   }
 
   /**
-   * Returns the error for the cause of a failed call. Anything but an {@link EtcdException} or a
-   * closed engine is a defect: it is logged, and the client gets UNKNOWN with the raw text, as from
-   * etcd for errors without a status.
+   * Returns the error for a failed call's cause. Anything other than an {@link EtcdException} or a
+   * closed engine is a bug: it is logged, and the client gets UNKNOWN with the raw message, as it
+   * does from etcd for errors without a status.
    *
-   * @param path the path of the RPC, for the log
+   * @param path the RPC's path, for the server log
    */
   public static WireError errorOf(Throwable cause, String path) {
     if (cause instanceof EtcdException refusal) {
@@ -72,8 +75,8 @@ public final class StatusMapper {
   }
 
   /**
-   * Encodes a text for the header {@code grpc-message}. Printable ASCII except {@code %} stays as
-   * it is; every other byte of the UTF-8 form becomes {@code %XX}.
+   * Encodes text for the {@code grpc-message} header. Printable ASCII other than {@code %} is
+   * unchanged; every other UTF-8 byte becomes {@code %XX}.
    */
   public static String percentEncode(String text) {
     int length = text.length();

@@ -10,26 +10,26 @@ import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
 import org.jspecify.annotations.Nullable;
 
-/** A call with a stream of replies, to one request or to a stream of requests. */
+/** A call with a stream of responses, to either one request or a stream of requests. */
 final class StreamCall<Q extends Message> extends Call<Q> implements ReplyStream {
 
   private static final Runnable NOTHING = () -> {};
 
   private Runnable onClose = NOTHING;
 
-  /** Handles the requests of a bidirectional call; null for a call with one request. */
+  /** The request handler of a bidirectional call; null for a call with a single request. */
   private @Nullable RequestHandler<Q> requests;
 
-  /** Whether the call was passed to its service. */
+  /** Whether the call has been passed to its service. */
   private boolean begun;
 
-  /** Whether the service takes no requests, and so may still hold the last one. */
+  /** Whether the service has paused requests, and so may still be using the last one. */
   private boolean paused;
 
   /**
    * Creates the call.
    *
-   * @param refusal what its metadata is refused with, or null
+   * @param refusal the error with which to reject the call because of its metadata, or null
    */
   StreamCall(
       CallDispatcher calls,
@@ -40,7 +40,7 @@ final class StreamCall<Q extends Message> extends Call<Q> implements ReplyStream
     super(calls, route, transport, context, refusal);
   }
 
-  /** Passes a bidirectional call to its service. Other calls wait for their request. */
+  /** Passes a bidirectional call to its service. Other calls first wait for their request. */
   @Override
   void onStart() {
     WireError error = calls().learnerGuard().stream(route().method().path());

@@ -11,23 +11,26 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
-/** A call with one request and one reply. */
+/** A call with one request and one response. */
 final class UnaryCall<Q extends Message> extends Call<Q> {
 
-  /** The text of grpc-go for every unary RPC, also for one that a {@link StreamCall} serves. */
+  /** grpc-go's prefix for every unary RPC, including those that a {@link StreamCall} serves. */
   static final String DECODE_ERROR_PREFIX = "grpc: error unmarshalling request";
 
   private final GrpcRoutes.LongUnaryMethod<Q> method;
   private boolean received;
 
-  /** Whether the service has the request. It keeps it even if the client cancels the call. */
+  /**
+   * Whether the service is using the request, which continues even if the client cancels the call.
+   */
   private boolean serving;
 
   /**
    * Creates the call.
    *
-   * @param refusal what its metadata is refused with, or null. etcd decodes the message first, so
-   *     the client gets this error only if the message is valid
+   * @param refusal the error with which to reject the call because of its metadata, or null. As in
+   *     etcd, the message is decoded first, so the client gets this error only if the message is
+   *     valid
    */
   UnaryCall(
       CallDispatcher calls,

@@ -18,26 +18,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Protects the server from web pages. A page of any web site can make the browser that shows it
- * send requests to a server inside the network, or to one on the same machine. Browsers say which
- * site a request comes from, and four rules follow from that:
+ * Protects the server from cross-site requests. Any web page can make the visitor's browser send
+ * requests to a server on the internal network or on the same machine. Browsers report which site a
+ * request comes from, and this class uses that to enforce four rules:
  *
  * <ul>
- *   <li>A request that may change something must come from a page of this server, or from a web
- *       site that {@code --cors} names.
- *   <li>Only pages of the sites that {@code --cors} names may read responses.
- *   <li>Only a page of this server may open a WebSocket with cookies, whatever {@code --cors} says.
- *       The gateway accepts a token there, and browsers attach cookies for any page.
- *   <li>Without TLS, the host name of a request must be one of {@code --host-whitelist}. Otherwise
- *       a site could point its own name to this server, and so pass for a page of it (DNS
+ *   <li>A request that may change state must come from one of this server's pages, or from a site
+ *       listed in {@code --cors}.
+ *   <li>Of other sites, only those listed in {@code --cors} may read responses.
+ *   <li>Only this server's own pages may open a WebSocket with cookies, regardless of {@code
+ *       --cors}. The gateway accepts a token in a cookie, and browsers attach cookies for any page.
+ *   <li>Without TLS, a request's host name must be listed in {@code --host-whitelist}. Otherwise a
+ *       site could point its own name at this server and so appear to be same-origin (DNS
  *       rebinding).
  * </ul>
  *
- * <p>Other programs send none of these headers and are not affected.
+ * <p>Clients other than browsers send none of these headers and are not affected.
  *
- * <p>This is the first route of the {@link HttpRouter} of a client loop. The {@code CorsHandler} of
- * vertx-web cannot take its place: it refuses every request from a site that is not listed, also a
- * GET and the server's own pages, and answers a preflight with 204 or 403, where etcd says 200.
+ * <p>This is the first route of each client event loop's {@link HttpRouter}. The {@code
+ * CorsHandler} of vertx-web cannot replace it: that handler rejects every request from an unlisted
+ * site, including GET requests and those from the server's own pages, and responds to a preflight
+ * with 204 or 403 where etcd responds with 200.
  */
 public final class BrowserGuard implements Handler<RoutingContext> {
 
@@ -45,26 +46,26 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   private static final String ANY = "*";
 
   /**
-   * The console sends this header. A page of another origin cannot: the browser would ask first,
-   * and {@link #allowPages} never permits it. So it proves that the page has the origin of the
-   * request, also where a proxy changes Host.
+   * A header that the console sends. A cross-origin page cannot send it, because the browser would
+   * first make a preflight request and {@link #allowPages} never permits this header. It therefore
+   * proves that a request is same-origin, even behind a proxy that rewrites {@code Host}.
    */
   public static final String CONSOLE_HEADER = "Mooring-Console";
 
-  /** Marks a request in its routing context. */
+  /** The routing context key that marks a cross-site request. */
   private static final String OTHER_SITE = "other-site";
 
-  /** No web site can point these to a server of its choice. */
+  /** IP addresses and localhost, which no website can point at a server of its choice. */
   private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|.*:.*|localhost");
 
   private final Set<String> origins;
   private final Set<String> hosts;
 
   /**
-   * Creates the guard of a loop.
+   * Creates the guard for one event loop.
    *
-   * @param origins web sites such as {@code https://console.example}, or {@code *} for all
-   * @param hosts host names without ports, or {@code *} for all
+   * @param origins allowed origins such as {@code https://console.example}, or {@code *} for all
+   * @param hosts allowed host names without ports, or {@code *} for all
    */
   public BrowserGuard(Set<String> origins, Set<String> hosts) {
     this.origins = origins.stream().map(BrowserGuard::normal).collect(Collectors.toSet());
@@ -102,9 +103,10 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   }
 
   /**
-   * Whether an origin that matches this server's host proves where a WebSocket comes from. Browsers
-   * always send one, so a proxy may have removed a missing one. An HTTP page must not use the
-   * cookies of the HTTPS site with the same name, because anyone on the network can forge it.
+   * Returns whether an origin that matches this server's host is enough to trust a WebSocket with
+   * cookies. Browsers always send an origin, so a missing one may have been stripped by a proxy. An
+   * HTTP page must not use the cookies of the HTTPS site with the same name, because anyone on the
+   * network can forge that page.
    */
   private static boolean isTrustedWithCookies(@Nullable String origin, HttpServerRequest request) {
     boolean secure =
@@ -112,13 +114,13 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     return origin != null && (!secure || normal(origin).startsWith("https:"));
   }
 
-  /** Returns a host without brackets around an IPv6 address. */
+  /** Returns the host, without the brackets around an IPv6 address. */
   private static String hostName(@Nullable HostAndPort authority) {
     String host = authority == null ? "" : authority.host();
     return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
   }
 
-  /** Tells the browser that pages of a site may send requests and read the responses. */
+  /** Adds the CORS headers that let an origin's pages send requests and read the responses. */
   private static void allowPages(HttpServerResponse response, String origin) {
     response
         .putHeader("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE")
@@ -129,21 +131,24 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     }
   }
 
-  /** Whether a request can do more than read. A WebSocket opens with GET and can do anything. */
+  /**
+   * Returns whether a request may change state. A WebSocket opens with GET but can then do
+   * anything.
+   */
   private static boolean mayChange(HttpServerRequest request) {
     HttpMethod method = request.method();
     boolean reads = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
     return !reads || request.getHeader(HttpHeaders.UPGRADE) != null;
   }
 
-  /** Whether the guard has found that a page of another site has made a request. */
+  /** Returns whether the guard has marked the request as cross-site. */
   public static boolean isFromOtherSite(RoutingContext context) {
     return context.get(OTHER_SITE, false);
   }
 
   private boolean isOtherSite(HttpServerRequest request) {
-    // Browsers send this to https and to localhost only. It is right even behind a proxy that
-    // replaces the host name.
+    // Browsers send this header only to HTTPS and localhost. It is accurate even behind a proxy
+    // that rewrites the host name.
     String site = request.getHeader("Sec-Fetch-Site");
     if (site != null) {
       return !site.equals("same-origin") && !site.equals("none");
@@ -159,9 +164,9 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   }
 
   /**
-   * Whether the host of an origin stands for this server. A site that points its own name to a
-   * proxy may send {@link #CONSOLE_HEADER}, too. If the proxy replaces that name in Host, the check
-   * of Host has not seen it, and so it must be listed.
+   * Returns whether the origin's host denotes this server. A site that points its own name at a
+   * proxy can also send {@link #CONSOLE_HEADER}. If the proxy rewrites {@code Host}, the host check
+   * never sees that name, so it must be in the whitelist.
    */
   private boolean isOwnName(String origin, HttpServerRequest request) {
     int start = origin.indexOf("://");
@@ -176,7 +181,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
         || ADDRESS.matcher(name).matches();
   }
 
-  /** Returns an origin in lower case and without the port that its scheme implies. */
+  /** Returns the origin in lowercase, without its scheme's default port. */
   private static String normal(String origin) {
     String lower = origin.toLowerCase(Locale.ROOT);
     String port = lower.startsWith("https:") ? ":443" : ":80";

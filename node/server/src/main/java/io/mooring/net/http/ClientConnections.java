@@ -43,27 +43,31 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The client connections of a member: how many there may be, and which ones the server ends.
+ * Tracks a member's client connections: limits their number, and decides which ones the server
+ * closes.
  *
  * <pre>
- *   accepted       {@link #admit} counts it in its client's share, or closes it
- *   first request  must come within 10 s; then one of these follows
- *   HTTP/2         {@link Http2Guard} against floods of frames, {@link Keepalive} against clients
- *                  that have vanished
- *   HTTP/1.1       {@link IdleHttpTimeout}, and {@link Http1Shutdown} when the member stops
+ *   accepted       {@link #admit} counts it against its client's share, or closes it
+ *   first request  must arrive within 10 s; then one of the following applies
+ *   HTTP/2         {@link Http2Guard} stops frame floods, and {@link Keepalive} detects
+ *                  dead clients
+ *   HTTP/1.1       {@link IdleHttpTimeout}, and {@link Http1Shutdown} at shutdown
  * </pre>
  *
- * Any thread, except where noted.
+ * <p>Thread-safe, except where noted.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 public final class ClientConnections {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClientConnections.class);
 
-  /** Of the spare descriptors, what other clients may use beside one that has all connections. */
+  /**
+   * How many of the reserved file descriptors other clients may use when one client has taken all
+   * connections.
+   */
   private static final int SPARE_CONNECTIONS = Limits.RESERVED_FILES / 2;
 
-  /** Heap that an open call takes. */
+  /** Heap used by one open call. */
   static final int STREAM_BYTES = 6 << 10;
 
   private static final String FIRST_REQUEST = "first-request";
@@ -72,7 +76,7 @@ public final class ClientConnections {
   private final AtomicInteger open = new AtomicInteger();
   private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
 
-  /** All listening sockets of the member, including those for peers and metrics. */
+  /** All of the member's listening sockets, including those for peers and metrics. */
   private final ChannelGroup listeners = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
 
   private final Map<Reason, LongAdder> ended = new EnumMap<>(Reason.class);
@@ -80,29 +84,30 @@ public final class ClientConnections {
   private volatile int maxConnections;
   private volatile long maxDescriptors = Long.MAX_VALUE;
 
-  /** Replaced when the member has its ledger, which is before it listens. */
+  /**
+   * A placeholder until the member has its memory ledger, which happens before it starts listening.
+   */
   private volatile ClientShares shares =
       new ClientShares(new MemoryLedger(Resources.PROCESS.heapBytes()), this::maxConnections);
 
   private volatile boolean listening;
 
-  /** Ports of the client listeners; connections to other ports are not counted. */
+  /** The client listeners' ports. Connections to other ports are not counted. */
   private volatile Set<Integer> ports = Set.of();
 
   /**
-   * Settings of client connections. Durations are in nanoseconds.
+   * Client connection settings. Durations are in nanoseconds.
    *
-   * @param maxConnections connections that may be open, 1 or more. Beside a client that holds many
-   *     of them, others may exceed it by an eleventh of what that one holds
-   * @param minPingNs clients may not ping more often; 0 for 5 minutes, as in gRPC
-   * @param pingIntervalNs the server pings a client from which nothing has come for this time; 0
-   *     for never
-   * @param pingTimeoutNs the connection closes if no answer to a ping comes within this time
+   * @param maxConnections the maximum number of open connections, at least 1. If one client has
+   *     many of them, the other clients may exceed the limit by one eleventh of that client's count
+   * @param minPingNs the minimum time between a client's pings; 0 for gRPC's default of 5 minutes
+   * @param pingIntervalNs the idle time after which the server pings a client; 0 disables pings
+   * @param pingTimeoutNs how long to wait for a ping response before closing the connection
    */
   public record Settings(
       int maxConnections, long minPingNs, long pingIntervalNs, long pingTimeoutNs) {
 
-    /** The default limits, and etcd's defaults for pings. */
+    /** The default connection limit, and etcd's keepalive defaults. */
     public static final Settings DEFAULT =
         new Settings(
             Limits.CONNECTIONS,
@@ -111,7 +116,7 @@ public final class ClientConnections {
             TimeUnit.SECONDS.toNanos(20));
   }
 
-  /** Why the server has ended or refused a connection. */
+  /** Why the server closed or rejected a connection. */
   public enum Reason {
     TOO_MANY("too many connections", true),
     NO_REQUEST("no request received", false),
@@ -130,13 +135,12 @@ public final class ClientConnections {
       this.abuse = abuse;
     }
 
-    /** The value of the metric's label. */
+    /** Returns the metric label value. */
     public String label() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** Creates the table of a member without connections. */
   public ClientConnections(Settings settings) {
     this.settings = settings;
     this.maxConnections = settings.maxConnections();
@@ -145,16 +149,17 @@ public final class ClientConnections {
     }
   }
 
-  /** Returns how many connections may be open. */
+  /** Returns the effective connection limit. */
   public int maxConnections() {
     return maxConnections;
   }
 
   /**
-   * Lowers the limit of the settings to what the operating system permits. Called before the client
-   * ports are bound, when all event loops have their descriptors.
+   * Lowers the configured connection limit to what the open file limit allows. Called before the
+   * client ports are bound, once all event loops have opened their descriptors.
    *
-   * @param reservedFiles what parts of the member may open, beyond {@link Limits#RESERVED_FILES}
+   * @param reservedFiles the files that the member's components may open, in addition to {@link
+   *     Limits#RESERVED_FILES}
    */
   public void limitFiles(long reservedFiles) {
     long ownFiles = OpenFiles.inUse() + Limits.RESERVED_FILES + reservedFiles;
@@ -170,17 +175,23 @@ public final class ClientConnections {
     }
   }
 
-  /** Counts connections and calls in these shares. Called before the client ports are bound. */
+  /**
+   * Sets the shares against which connections and calls are counted. Called before the client ports
+   * are bound.
+   */
   public void countIn(ClientShares ofMember) {
     shares = ofMember;
   }
 
-  /** Counts and limits the connections to these ports from now on. */
+  /** Starts counting and limiting connections to these ports. */
   public void guard(List<Integer> clientPorts) {
     ports = Set.copyOf(clientPorts);
   }
 
-  /** Whether all client ports accept connections: not during the start, nor once a stop begins. */
+  /**
+   * Returns whether all client ports accept connections. False during startup and once shutdown
+   * begins.
+   */
   public boolean listening() {
     return listening;
   }
@@ -193,7 +204,7 @@ public final class ClientConnections {
     listeners.add(listener);
   }
 
-  /** Closes the listening sockets of the client ports, and leaves their connections open. */
+  /** Closes the listening sockets of the client ports, but leaves their connections open. */
   Future<Void> closeListeners() {
     listening = false;
     Promise<Void> closed = Promise.promise();
@@ -203,17 +214,20 @@ public final class ClientConnections {
     return closed.future();
   }
 
-  /** Connections to the client ports that are open now. */
+  /** Returns the number of open connections to the client ports. */
   public int open() {
     return open.get();
   }
 
-  /** Open calls of all clients; a connection may count for some that have just ended. */
+  /**
+   * Returns the number of open calls across all clients, which may include some that have just
+   * ended.
+   */
   public int streams() {
     return (int) (shares.ledger().usedBytes(MemoryUse.CALLS) / STREAM_BYTES);
   }
 
-  /** Reserves memory for a call; false when its client gets no more. */
+  /** Reserves memory for a call. Returns false if no more is available to its client. */
   boolean tryAcquireStream(Channel channel, Margin margin) {
     Holder holder = Holders.of(channel);
     if (holder.tryAcquire(shares.ledger().account(MemoryUse.CALLS), STREAM_BYTES, margin)) {
@@ -228,14 +242,14 @@ public final class ClientConnections {
     Holders.of(channel).release(memory, (long) count * STREAM_BYTES);
   }
 
-  /** Passes on how many connections the server has ended for each reason. */
+  /** Passes each reason, and the number of connections closed for it, to the visitor. */
   public void forEachReason(BiConsumer<Reason, Long> visitor) {
     ended.forEach((reason, count) -> visitor.accept(reason, count.sum()));
   }
 
   /**
-   * Decides about a connection that was just accepted. Nothing has read from it yet, so a refused
-   * one costs almost nothing.
+   * Admits or closes a newly accepted connection. Nothing has been read from it yet, so rejecting
+   * it costs almost nothing.
    *
    * @return false if the connection was closed
    */
@@ -270,12 +284,12 @@ public final class ClientConnections {
     return true;
   }
 
-  /** Returns whether a listener for clients has accepted a connection. */
+  /** Returns whether the connection was accepted by a client listener. */
   boolean isOfClient(Channel accepted) {
     return ports.contains(portOf(accepted.parent().localAddress()));
   }
 
-  /** Acquires a place and memory for a connection; nothing unless it gets both. */
+  /** Acquires both a connection slot and memory, or neither. */
   private boolean tryAcquire(Holder holder, MemoryAccount memory) {
     if (open.get() >= maxDescriptors || !holder.tryAcquire(Resource.CONNECTIONS)) {
       return false;
@@ -287,12 +301,12 @@ public final class ClientConnections {
     return true;
   }
 
-  /** Closes the open connections without a word to their clients, each in a task of its loop. */
+  /** Closes all open connections abruptly, each in a task on its own event loop. */
   public void closeAll() {
     forEach(ClientConnections::close);
   }
 
-  /** Visits the open connections, except those that were accepted too recently to have a loop. */
+  /** Visits the open connections, except those too new to be registered with an event loop. */
   public void forEach(Consumer<Channel> visitor) {
     channels.stream().filter(Channel::isRegistered).forEach(visitor);
   }
@@ -301,13 +315,19 @@ public final class ClientConnections {
     return address instanceof InetSocketAddress internet ? internet.getPort() : 0;
   }
 
-  /** Adds the handlers that protect the member from an HTTP/1.1 connection. Called on its loop. */
+  /**
+   * Adds the handlers that protect the member from an HTTP/1.1 connection. Called on the
+   * connection's event loop.
+   */
   void guardHttp1(Channel channel) {
     endFirstRequestTimeout(channel);
     NettyChannel.addBeforeVertx(channel, new IdleHttpTimeout(this), new Http1Shutdown());
   }
 
-  /** Adds the keepalive to a connection that {@code http2} has taken over. Called on its loop. */
+  /**
+   * Adds the keepalive handler to a connection that {@code http2} has taken over. Called on the
+   * connection's event loop.
+   */
   void guardHttp2(Channel channel, ServerConnection http2) {
     endFirstRequestTimeout(channel);
     ChannelPipeline pipeline = channel.pipeline();
@@ -325,7 +345,7 @@ public final class ClientConnections {
     return settings;
   }
 
-  /** Counts a connection that the server ends, and logs it if the client is to blame. */
+  /** Counts a connection that the server is closing. Logs a warning if the client is at fault. */
   void ended(Reason reason, Channel channel) {
     Check.present(ended.get(reason), "a reason without a count").increment();
     LOG.atLevel(reason.abuse ? Level.WARN : Level.DEBUG)
@@ -333,16 +353,17 @@ public final class ClientConnections {
   }
 
   /**
-   * Closes a connection immediately. The HTTP/2 handler would first send a GOAWAY frame, and wait
-   * for ever if the client does not read.
+   * Closes a connection immediately, bypassing the HTTP/2 handler, which would first send GOAWAY
+   * and wait forever if the client is not reading.
    */
   static void close(Channel channel) {
     NettyChannel.closeNow(channel);
   }
 
   /**
-   * Closes a connection that has sent no request in time, such as one with endless headers, or none
-   * until the member stops. Vert.x would wait for it as for an open call.
+   * Closes a connection that sends no request in time, such as one that never finishes its headers.
+   * Also closes one that has sent no request by shutdown, because Vert.x would wait for it as if it
+   * had an open call.
    */
   private final class FirstRequestTimeout extends ConnectionTimer {
 

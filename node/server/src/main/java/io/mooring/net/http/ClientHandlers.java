@@ -6,12 +6,13 @@ import io.vertx.core.http.HttpServerRequest;
 import java.util.Map;
 
 /**
- * The handlers of one client loop.
+ * The request handlers of one client event loop.
  *
  * @param grpc handles gRPC requests, which use HTTP/2
  * @param http handles all other requests
- * @param dialects what the listeners for other protocols serve instead, by their names
- * @param drain ends the requests of those that wait, when the member stops
+ * @param dialects the handlers that replace {@code http} on the compatibility APIs' listeners, by
+ *     API name
+ * @param drain ends waiting requests at shutdown
  */
 public record ClientHandlers(
     GrpcHandler grpc,

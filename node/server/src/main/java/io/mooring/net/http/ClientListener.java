@@ -11,15 +11,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An address that clients connect to, with the limits of one connection.
+ * An address that clients connect to, and its per-connection limits.
  *
- * @param address port 0 stands for any free port
- * @param traffic what is served there
- * @param maxConcurrentStreams the calls that one connection may have open
+ * @param address the listen address; port 0 selects any free port
+ * @param traffic the kinds of requests served
+ * @param maxConcurrentStreams the maximum number of open calls per connection
  * @param streamWindowBytes see {@link Resources#streamWindowBytes}
- * @param tls null for plain connections
- * @param alsoPlain whether plain connections are served beside TLS; see {@link OptionalTls}
- * @param dialect the name of the protocol that is served instead of etcd's; empty for none
+ * @param tls null for plaintext
+ * @param alsoPlain whether plaintext connections are accepted in addition to TLS; see {@link
+ *     OptionalTls}
+ * @param dialect the name of the compatibility API that is served instead of etcd's; empty if none
  */
 public record ClientListener(
     SocketAddress address,
@@ -30,7 +31,7 @@ public record ClientListener(
     boolean alsoPlain,
     String dialect) {
 
-  /** Kinds of requests. The others are refused. */
+  /** The kinds of requests that a listener serves. It rejects all others. */
   public enum Traffic {
     ALL,
     GRPC,
@@ -39,7 +40,9 @@ public record ClientListener(
 
   private static final int CONNECTION_WINDOW_BYTES = 16 << 20;
 
-  /** Switches off Netty's limit on canceled calls, 200 in 30 s; {@link Http2Guard} has its own. */
+  /**
+   * Disables Netty's limit of 200 canceled calls in 30 s, because {@link Http2Guard} has its own.
+   */
   private static final int NO_RESET_LIMIT = 0;
 
   /** Returns the options of the listener's HTTP server. */
@@ -51,7 +54,7 @@ public record ClientListener(
         .setMaxWebSocketFrameSize(WebSocketFragmenter.FRAGMENT_BYTES)
         .setPerMessageWebSocketCompressionSupported(false)
         .setPerFrameWebSocketCompressionSupported(false)
-        // A browser that sends its token as a subprotocol expects this one in the answer.
+        // A browser that sends its token as a subprotocol expects this one in the response.
         .setWebSocketSubProtocols(List.of("Bearer"))
         .setInitialSettings(
             new Http2Settings()

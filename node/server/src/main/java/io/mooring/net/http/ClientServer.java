@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Starts and stops the {@link ClientVerticle} of every client loop of a member. */
+/** Starts and stops a member's {@link ClientVerticle}s, one per client event loop. */
 public final class ClientServer {
 
   private final Vertx vertx;
@@ -27,11 +27,11 @@ public final class ClientServer {
   /**
    * Starts listening.
    *
-   * @param vertx must have the transport of a {@link ConnectionAcceptor}
-   * @param loopCount client loops, 1 or more
-   * @param connections protects the member from the connections that are accepted
-   * @param handlersOf builds the handlers of a loop; called once for each loop, on that loop
-   * @return the running server; fails with a message that names the address if one cannot be bound
+   * @param vertx must use the transport from a {@link ConnectionAcceptor}
+   * @param loopCount the number of client event loops, at least 1
+   * @param connections limits and guards the accepted connections
+   * @param handlersOf builds an event loop's handlers; called once per loop, on that loop
+   * @return the running server; if an address cannot be bound, fails with a message that names it
    */
   public static Future<ClientServer> start(
       Vertx vertx,
@@ -59,15 +59,15 @@ public final class ClientServer {
         .recover(cause -> undeploy(vertx, deployed).transform(done -> Future.failedFuture(cause)));
   }
 
-  /** The bound ports, in the order of the listeners. */
+  /** Returns the bound ports, in listener order. */
   public List<Integer> ports() {
     return ports;
   }
 
   /**
-   * Stops listening, waits up to 7 s for open calls, and closes every connection. Vert.x alone
-   * would keep accepting until its last loop stops, so clients of the first would reconnect to this
-   * member.
+   * Stops listening, waits up to 7 s for open calls, and closes every connection. The listeners
+   * close first because Vert.x would keep accepting until its last event loop stops, so clients of
+   * the first loop would reconnect to this member.
    */
   public Future<Void> stop() {
     return connections

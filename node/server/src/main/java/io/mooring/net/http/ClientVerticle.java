@@ -34,18 +34,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The entry point of every client request. It listens on the client addresses with one event loop
- * and passes each request to the gRPC or the HTTP side of that loop.
+ * The entry point of every client request. It listens on the client addresses on one event loop,
+ * and passes each request to that loop's gRPC or HTTP handler.
  *
- * <p>A member deploys one verticle for each client loop. All of them share the addresses, and
- * Vert.x distributes the connections. A connection stays on its loop, and so do its requests: only
- * consensus, the reader threads and other members do work elsewhere, and their results return to
- * this loop.
+ * <p>A member deploys one verticle per client event loop. They all share the addresses, and Vert.x
+ * distributes the connections among them. A connection and its requests stay on one event loop.
+ * Only consensus, the reader threads and other members do work elsewhere, and their results return
+ * to that loop.
  *
- * <p>The way of a {@code Put}:
+ * <p>The path of a {@code Put}:
  *
  * <pre>
- * ServerConnection              a stream of HTTP/2 with gRPC's content type
+ * ServerConnection              an HTTP/2 stream with gRPC's content type
  *   GrpcHandler.handle          path, encoding, metadata, deadline
  *     UnaryCall.onMessage       decoded message, learner guard
  *       KvService.put           quota, validation
@@ -61,8 +61,9 @@ final class ClientVerticle extends VerticleBase {
   private static final int MAX_PENDING_FLUSHES = 1024;
 
   /**
-   * Reads of up to 64 KiB from one connection, after which its loop turns to the others, to timers
-   * and to replies. Netty's 16 are thousands of calls, and a renewal needs several turns.
+   * The number of reads, of up to 64 KiB each, from one connection before the event loop moves on
+   * to other connections, timers and responses. Netty's default of 16 can deliver thousands of
+   * calls per iteration, and a lease renewal needs several iterations.
    */
   private static final int READS_PER_TURN = 1;
 
@@ -74,9 +75,9 @@ final class ClientVerticle extends VerticleBase {
   private Runnable drain = () -> {};
 
   /**
-   * Creates the verticle of one client loop.
+   * Creates the verticle for one client event loop.
    *
-   * @param handlersOf builds the loop's handlers; called on the loop, before anything listens
+   * @param handlersOf builds the loop's handlers; called on the loop before it starts listening
    */
   ClientVerticle(
       List<ClientListener> listeners,
@@ -104,7 +105,8 @@ final class ClientVerticle extends VerticleBase {
               .connectionHandler(connection -> accept(handlers, listener, connection))
               .requestHandler(request -> dispatch(handlers, listener, request));
       servers.add(server);
-      // With port 0 each verticle would get a port of its own. The same id gives all of them one.
+      // With port 0, each verticle would get a different port. Using the same ID makes them share
+      // one.
       SocketAddress address = listener.address();
       boolean anyPort = address.isInetSocket() && address.port() == 0;
       listening.add(
@@ -114,7 +116,8 @@ final class ClientVerticle extends VerticleBase {
   }
 
   private void accept(ClientHandlers handlers, ClientListener listener, HttpConnection connection) {
-    // Clients disconnect at any time. Without this handler Vert.x logs each of them as an error.
+    // Clients can disconnect at any time. Without this handler, Vert.x logs each disconnect as an
+    // error.
     connection.exceptionHandler(
         cause -> LOG.debug("client connection failed: {}", ParseFailure.ofConnection(cause)));
     if (listener.tls() != null) {
@@ -129,7 +132,8 @@ final class ClientVerticle extends VerticleBase {
     if (backend != null) {
       takeOver(channel, backend, listener, handlers.grpc(), CertificateUser.of(connection));
     } else {
-      // Vert.x flushes each event of a watch. This handler flushes those of a turn together.
+      // Vert.x flushes after every watch event. This handler combines the flushes of one event loop
+      // iteration.
       NettyChannel.addBeforeVertx(
           channel, new FlushConsolidationHandler(MAX_PENDING_FLUSHES, true));
       connections.guardHttp1(channel);
@@ -137,10 +141,10 @@ final class ClientVerticle extends VerticleBase {
   }
 
   /**
-   * Takes over an HTTP/2 connection, of which Vert.x has read the settings and nothing else; see
-   * {@link PrefaceSplitter}. From now on Vert.x gets only the requests that are not gRPC.
+   * Takes over an HTTP/2 connection from which Vert.x has read only the settings; see {@link
+   * PrefaceSplitter}. From then on, Vert.x receives only non-gRPC requests.
    *
-   * @param user what the client's certificate stands for, or null
+   * @param user the user that the client's certificate identifies, or null
    */
   private void takeOver(
       Channel channel,
@@ -173,7 +177,10 @@ final class ClientVerticle extends VerticleBase {
     var unused = channel.closeFuture().addListener(closed -> http2Connections.remove(http2));
   }
 
-  /** Runs the following handlers in the verticle's context, where Vert.x notices a blocked loop. */
+  /**
+   * Runs the downstream handlers in the verticle's context, so that Vert.x can detect a blocked
+   * event loop.
+   */
   private final class InContext extends ChannelInboundHandlerAdapter {
     private final VertxContext verticle = new VertxContext(context);
 
@@ -193,12 +200,12 @@ final class ClientVerticle extends VerticleBase {
   }
 
   /**
-   * Sends GOAWAY, and then ends the calls that would not end by themselves. A connection closes
-   * when its client has received the response to its last call.
+   * Sends GOAWAY, and then ends the calls that would not complete on their own. A connection closes
+   * once its client has received the response to its last call.
    */
   @Override
   public Future<?> stop() {
-    // Vert.x would send it in a later task, after the streams have ended.
+    // Vert.x would send GOAWAY in a later task, after the streams have ended.
     List.copyOf(http2Connections).forEach(ServerConnection::shutDown);
     List<Future<Void>> closed = new ArrayList<>();
     for (HttpServer server : servers) {
@@ -208,7 +215,7 @@ final class ClientVerticle extends VerticleBase {
     return Future.join(closed);
   }
 
-  /** The bound ports, in the order of the listeners. Any thread, after the start. */
+  /** Returns the bound ports, in listener order. May be called from any thread after startup. */
   List<Integer> ports() {
     return servers.stream().map(HttpServer::actualPort).toList();
   }

@@ -23,29 +23,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives every connection that a listener of the member accepts, before Vert.x reads from it.
+ * Intercepts every connection that the member's listeners accept, before Vert.x reads from it.
  *
  * <ol>
  *   <li>{@link ClientConnections#admit} counts it, or closes it if there are too many.
- *   <li>On a port with TLS, its handshake is subject to a {@link HandshakeLimit}.
- *   <li>If it begins with a TLS handshake on a plaintext port, it gets the {@link OptionalTls} of
- *       that port, or else is closed. Otherwise both sides would wait for ever: the client for an
- *       answer to its ClientHello, and the HTTP/1 decoder for the end of the request line.
+ *   <li>On a TLS port, its handshake is subject to a {@link HandshakeLimit}.
+ *   <li>If it starts a TLS handshake on a plaintext port, it gets that port's {@link OptionalTls},
+ *       or is closed if there is none. Otherwise both sides would wait forever: the client for a
+ *       response to its ClientHello, and the HTTP/1 decoder for the end of the request line.
  * </ol>
  *
- * Any thread.
+ * <p>Thread-safe.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 public final class ConnectionAcceptor {
 
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionAcceptor.class);
 
-  /** Content type of a TLS record that carries a handshake; no HTTP request begins with it. */
+  /** The content type of a TLS handshake record. No HTTP request begins with this byte. */
   private static final byte HANDSHAKE = 0x16;
 
   private final HandshakeLimit clientHandshakes;
 
-  /** Apart from those of clients, so that a crowd of clients keeps no member out. */
+  /** Separate from the client limit, so that a flood of clients cannot lock out other members. */
   private final HandshakeLimit otherHandshakes;
 
   private final ClientConnections connections;
@@ -53,10 +53,10 @@ public final class ConnectionAcceptor {
   private final LongAdder tlsOnPlaintext = new LongAdder();
 
   /**
-   * Creates the acceptor of a member.
+   * Creates a member's acceptor.
    *
-   * @param connections decides whether a connection is admitted
-   * @param resources size the limits of TLS handshakes
+   * @param connections decides whether to admit a connection
+   * @param resources determines the TLS handshake limits
    */
   public ConnectionAcceptor(ClientConnections connections, Resources resources) {
     this.connections = connections;
@@ -64,17 +64,19 @@ public final class ConnectionAcceptor {
     this.otherHandshakes = HandshakeLimit.ofProcessors(resources);
   }
 
-  /** Returns a transport that checks each accepted connection before the given one serves it. */
+  /** Wraps a transport so that each accepted connection is checked before it is served. */
   public Transport over(Transport transport) {
     return AcceptingTransport.over(transport, new AcceptHandler());
   }
 
-  /** Serves TLS beside plain connections on an address. To be called before it is bound. */
+  /**
+   * Accepts TLS in addition to plaintext on an address. Must be called before the address is bound.
+   */
   public void offer(OptionalTls tls) {
     optional.add(tls);
   }
 
-  /** Returns how many connections were closed for a TLS handshake on a plaintext port. */
+  /** Returns the number of connections closed for starting a TLS handshake on a plaintext port. */
   public long tlsOnPlaintext() {
     return tlsOnPlaintext.sum();
   }
@@ -111,7 +113,9 @@ public final class ConnectionAcceptor {
     }
   }
 
-  /** Checks the first byte of a connection and then gives way to a {@link PrefaceSplitter}. */
+  /**
+   * Inspects a connection's first byte, and then replaces itself with a {@link PrefaceSplitter}.
+   */
   private final class FirstByteHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void channelActive(ChannelHandlerContext context) {
@@ -142,7 +146,10 @@ public final class ConnectionAcceptor {
       }
     }
 
-    /** Returns whether the connection's address offers TLS, which then follows this handler. */
+    /**
+     * Adds a TLS handler after this one if the connection's address offers TLS, and returns whether
+     * it does.
+     */
     private boolean addOptionalTls(ChannelHandlerContext context) {
       for (OptionalTls offered : optional) {
         if (offered.isFor(context.channel().parent())) {

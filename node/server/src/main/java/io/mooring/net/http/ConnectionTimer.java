@@ -6,15 +6,15 @@ import io.netty.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A handler of one connection that acts when something has not happened in time. */
+/** Base class for connection handlers that act on a timeout. */
 abstract class ConnectionTimer extends ChannelDuplexHandler {
 
   private @Nullable Future<?> timer;
 
-  /** Called on the connection's event loop when the scheduled time is over. */
+  /** Called on the connection's event loop when the timer fires. */
   abstract void expired(ChannelHandlerContext context);
 
-  /** Sets the time of the next {@link #expired}, in place of an earlier one. */
+  /** Schedules {@link #expired}, replacing any pending timer. */
   final void schedule(ChannelHandlerContext context, long delayNs) {
     cancel();
     timer = context.executor().schedule(() -> expired(context), delayNs, TimeUnit.NANOSECONDS);

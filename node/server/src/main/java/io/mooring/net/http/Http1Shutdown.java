@@ -13,8 +13,9 @@ import io.netty.handler.codec.http.websocketx.WebSocketFrameEncoder;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets the last response of an HTTP/1.1 connection arrive whole when the member stops. Vert.x then
- * closes as soon as a response has ended, and Netty would drop what the socket has not taken yet.
+ * Ensures that an HTTP/1.1 connection's last response is sent in full at shutdown. Vert.x closes
+ * the connection as soon as a response has ended, and Netty would discard whatever is not yet
+ * written to the socket.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty reports results through the promises
 final class Http1Shutdown extends ConnectionTimer {
@@ -27,7 +28,7 @@ final class Http1Shutdown extends ConnectionTimer {
       stopping = true;
       schedule(context, TimeUnit.SECONDS.toNanos(ServerConnection.SHUTDOWN_SECONDS));
       if (context.pipeline().get(WebSocketFrameEncoder.class) != null) {
-        return; // Vert.x would close within a message. The call closes the WebSocket at its end.
+        return; // Vert.x would close mid-message. The call closes the WebSocket when it ends.
       }
     }
     context.fireUserEventTriggered(event);
@@ -38,7 +39,7 @@ final class Http1Shutdown extends ConnectionTimer {
     if (stopping
         && message instanceof HttpResponse response
         && response.status().codeClass() != HttpStatusClass.INFORMATIONAL) {
-      // Otherwise the client would send its next request into a closed connection.
+      // Otherwise the client would send its next request on a closed connection.
       response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
     }
     context.write(message, promise);

@@ -11,17 +11,17 @@ import io.netty.util.AsciiString;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ends an HTTP/2 connection whose client causes work with frames that are no requests. All of these
- * frames are legal, so only their number tells an attack from normal use; see {@link Limits}. It
- * also counts the open calls in the client's share of memory.
+ * Closes an HTTP/2 connection whose client floods the server with frames that are not requests.
+ * These frames are all legal, so only their rate distinguishes an attack from normal use; see
+ * {@link Limits}. This class also counts open calls against the client's share of memory.
  *
- * <p>Netty's reader of frames has a guard of its own against endless headers.
+ * <p>Netty's frame reader has its own protection against endless headers.
  *
- * <p>Without TLS, pings have gRPC's rule: a client may send one every five seconds while it has an
- * open call, else one every two hours. Each data frame from the server allows one more, since
- * clients measure their bandwidth by pings. The third ping too many ends the connection with the
- * text {@code too_many_pings}, after which clients double their interval. With TLS, etcd serves
- * gRPC through Go's HTTP server, which has no such rule.
+ * <p>Without TLS, pings follow gRPC's rule: a client may send one every five seconds while it has
+ * an open call, and otherwise one every two hours. Each data frame from the server allows one more,
+ * because clients use pings to measure bandwidth. The third excess ping closes the connection with
+ * {@code too_many_pings}, after which clients double their interval. With TLS, etcd serves gRPC
+ * through Go's HTTP server, which has no such rule.
  */
 final class Http2Guard implements ConnectionGuard {
 
@@ -31,7 +31,7 @@ final class Http2Guard implements ConnectionGuard {
   private static final int TOLERATED_PINGS = 2;
   private static final long PING_WITHOUT_CALL_NS = TimeUnit.HOURS.toNanos(2);
 
-  /** gRPC's default, for the setting 0. */
+  /** gRPC's default, used when the setting is 0. */
   private static final long DEFAULT_MIN_PING_NS = TimeUnit.MINUTES.toNanos(5);
 
   private static final AsciiString RENEWALS =
@@ -47,12 +47,12 @@ final class Http2Guard implements ConnectionGuard {
   private final Rate flowControlFrames = new Rate(Limits.FLOW_CONTROL_FRAMES);
 
   /**
-   * Open calls for which this connection has reserved memory. It keeps some of what it needed
-   * before, so that a busy connection does not take the lock of the shares with every call.
+   * The number of calls for which this connection has reserved memory. It keeps some spare
+   * reservations, so that a busy connection does not lock the client shares for every call.
    */
   private int reservedStreams;
 
-  /** The streams that are open, and the most that were since the last {@link #trim}. */
+  /** The number of open streams, and its peak since the pending {@link #trim} was scheduled. */
   private int streams;
 
   private int peakStreams;
@@ -72,7 +72,7 @@ final class Http2Guard implements ConnectionGuard {
     channel.closeFuture().addListener(closed -> returnStreams(0));
   }
 
-  /** Finds out whether something happens more often than allowed. */
+  /** Detects when an event occurs more often than allowed. */
   private static final class Rate {
 
     private final int limit;
@@ -83,7 +83,7 @@ final class Http2Guard implements ConnectionGuard {
       this.limit = limit;
     }
 
-    /** Counts an event; true if it is one too many within a period. */
+    /** Counts an event, and returns whether it exceeds the limit for one period. */
     boolean exceeded() {
       if (++count <= limit) {
         return false;
@@ -141,7 +141,7 @@ final class Http2Guard implements ConnectionGuard {
   public boolean admitStream(CharSequence path, int openStreams) {
     if (openStreams >= reservedStreams) {
       Margin margin = RENEWALS.contentEquals(path) ? Margin.RENEWAL : Margin.CALL;
-      // A closed channel has returned its memory for the last time.
+      // A closed channel has already released its memory, and would not do so again.
       if (!channel.isOpen() || !connections.tryAcquireStream(channel, margin)) {
         return false;
       }
@@ -166,7 +166,10 @@ final class Http2Guard implements ConnectionGuard {
     }
   }
 
-  /** Calls end in batches, so only what has been unused for a while is returned. */
+  /**
+   * Releases only reservations that have been unused for a while, because calls complete in
+   * batches.
+   */
   private void trim() {
     trimming = false;
     returnStreams(peakStreams + 1);

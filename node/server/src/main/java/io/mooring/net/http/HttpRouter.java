@@ -11,18 +11,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The router of vertx-web that carries all HTTP of a listener: on client URLs the {@link
- * BrowserGuard}, the JSON gateway, the console and the {@link StatusPages}. gRPC calls do not come
- * here; {@link ClientVerticle} has sorted them out by their content type. One for each event loop.
+ * The vertx-web router for all of a listener's HTTP requests. On client URLs its routes are the
+ * {@link BrowserGuard}, the JSON gateway, the console and the {@link StatusPages}. gRPC calls never
+ * get here, because {@link ClientVerticle} diverts them by content type. Each event loop has its
+ * own instance.
  */
 public final class HttpRouter implements Handler<HttpServerRequest> {
 
   private final Router router;
 
   /**
-   * Creates a router. A request that no route answers gets the 404 of Go's HTTP server.
+   * Creates a router. An unmatched request gets the same 404 as from Go's HTTP server.
    *
-   * @param routes adds the routes, in the order in which they get a request
+   * @param routes adds the routes, in matching order
    */
   public HttpRouter(Vertx vertx, Consumer<Router> routes) {
     router = Router.router(vertx);
@@ -30,7 +31,7 @@ public final class HttpRouter implements Handler<HttpServerRequest> {
     router.route().handler(StatusPages::notFound);
   }
 
-  /** Like Go's server, this answers by itself if a request has no path that could be routed. */
+  /** Like Go's server, responds directly to a request that has no routable path. */
   @Override
   public void handle(HttpServerRequest request) {
     if (isWellFormed(request.path())) {
@@ -39,7 +40,7 @@ public final class HttpRouter implements Handler<HttpServerRequest> {
     } else if (request.method().equals(HttpMethod.OPTIONS) && "*".equals(request.path())) {
       request.response().end();
     } else {
-      request.response().setStatusCode(400).end(); // the router would log an error
+      request.response().setStatusCode(400).end(); // The router would log an error.
     }
   }
 

@@ -11,18 +11,18 @@ import io.netty.handler.codec.http.LastHttpContent;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Closes an HTTP/1.1 connection that is not waiting for an answer and sends no complete headers:
- * after 10 s if it has never sent a request, else after 2 minutes. Bytes alone do not count, so a
- * client cannot hold a connection by sending its headers one by one.
+ * Closes an HTTP/1.1 connection that has no outstanding request and sends no complete headers:
+ * after 10 s if it has never sent a request, and otherwise after 2 minutes. Partial headers do not
+ * reset the timer, so a client cannot keep a connection open by trickling them.
  *
- * <p>Vert.x has an idle timeout, too. It would also close a connection on which a watch waits for
- * events.
+ * <p>Vert.x's own idle timeout is unsuitable, because it would also close a connection on which a
+ * watch is waiting for events.
  */
 final class IdleHttpTimeout extends ConnectionTimer {
 
   private final ClientConnections connections;
 
-  /** Requests without a complete response. */
+  /** The number of requests without a complete response. */
   private int unanswered;
 
   private long limitNs = TimeUnit.SECONDS.toNanos(Limits.FIRST_REQUEST_SECONDS);
@@ -59,7 +59,7 @@ final class IdleHttpTimeout extends ConnectionTimer {
   }
 
   @Override
-  @SuppressWarnings("FutureReturnValueIgnored") // it is the promise
+  @SuppressWarnings("FutureReturnValueIgnored") // The returned future is the promise.
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
     if (message instanceof LastHttpContent && !isInterim(message)) {
       unanswered--;
@@ -68,7 +68,10 @@ final class IdleHttpTimeout extends ConnectionTimer {
     context.write(message, promise);
   }
 
-  /** Whether the final response is still to come, as after {@code 100 Continue}. */
+  /**
+   * Returns whether this is an interim response such as {@code 100 Continue}, which precedes the
+   * final one.
+   */
   private static boolean isInterim(Object message) {
     return message instanceof HttpResponse response
         && response.status().codeClass() == HttpStatusClass.INFORMATIONAL;

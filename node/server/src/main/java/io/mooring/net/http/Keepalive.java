@@ -6,17 +6,17 @@ import io.netty.channel.ChannelHandlerContext;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds clients that have vanished without closing their HTTP/2 connection, because of a power cut
- * or a broken network. TCP notices that only when the server sends something, and then after many
- * minutes.
+ * Detects clients that have disappeared without closing their HTTP/2 connection, for example after
+ * a power or network failure. TCP notices only when the server sends something, and even then only
+ * after many minutes.
  *
- * <p>When nothing has come from a client for the flag {@code grpc-keepalive-interval}, the server
- * sends a ping. If nothing comes within {@code grpc-keepalive-timeout} either, it closes the
+ * <p>If a client has sent nothing for {@code grpc-keepalive-interval}, the server pings it. If
+ * nothing arrives within {@code grpc-keepalive-timeout} after that, the server closes the
  * connection.
  */
 final class Keepalive extends ConnectionTimer {
 
-  /** gRPC raises shorter intervals to this one. */
+  /** As in gRPC, shorter intervals are raised to this minimum. */
   private static final long MIN_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   private final ServerConnection http2;
@@ -25,7 +25,7 @@ final class Keepalive extends ConnectionTimer {
   private final long timeoutNs;
   private long lastReadNs;
 
-  /** Whether a ping was sent, and nothing has come since. */
+  /** Whether a ping has been sent and nothing has been received since. */
   private boolean pinged;
 
   Keepalive(ServerConnection http2, ClientConnections connections) {

@@ -9,17 +9,17 @@ import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
 
 /**
- * TLS for an address that serves both {@code http} and {@code https}. A server of Vert.x has TLS
- * for all connections or for none, so the server there is a plain one, and {@link
- * ConnectionAcceptor} puts a handler of this class before each connection that begins with a
- * handshake. Any thread.
+ * TLS for an address that serves both {@code http} and {@code https}. A Vert.x server uses TLS for
+ * all connections or for none, so the address gets a plaintext server, and {@link
+ * ConnectionAcceptor} inserts this class's TLS handler into each connection that begins with a
+ * handshake. Thread-safe.
  */
 public final class OptionalTls {
 
   private final SocketAddress address;
   private final Tls tls;
 
-  /** Prepares TLS with the same keys, CAs and rules as on addresses that have nothing else. */
+  /** Uses the same keys, CAs and rules as on TLS-only addresses. */
   public OptionalTls(SocketAddress address, Tls tls) {
     this.tls = tls;
     this.address =
@@ -29,14 +29,15 @@ public final class OptionalTls {
                 new InetSocketAddress(address.host(), address.port()));
   }
 
-  /** Whether a listening channel is the one of this address. */
+  /** Returns whether a listening channel is bound to this address. */
   boolean isFor(Channel listener) {
     java.net.SocketAddress bound = listener.localAddress();
     if (bound instanceof InetSocketAddress inet) {
       if (address.isDomainSocket() || inet.getPort() != address.port()) {
         return false;
       }
-      // A socket on 0.0.0.0 reports [::] where the machine has IPv6, and it has the port alone.
+      // A socket bound to 0.0.0.0 reports [::] on a host with IPv6. A wildcard socket has the port
+      // to itself, so matching the port is enough.
       return inet.getAddress().isAnyLocalAddress()
           || inet.getAddress().getHostAddress().equals(address.hostAddress());
     }

@@ -22,18 +22,19 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Renders all metrics as Prometheus text, or as OpenMetrics if the client accepts it. That takes
- * milliseconds, so it runs on another thread than the client loop. One for each client loop.
+ * Renders all metrics in the Prometheus text format, or as OpenMetrics if the client accepts it.
+ * Rendering takes milliseconds, so it runs off the event loop. Each client event loop has its own
+ * instance.
  */
 public final class PrometheusPage implements StatusPages.MetricsPage {
 
   private static final String OPEN_METRICS = "application/openmetrics-text";
   private static final String BOUND_LABEL = "le=\"";
 
-  /** Go writes numbers with an exponent if they reach this power of ten. */
+  /** Go uses exponent notation from this power of ten upward. */
   private static final int FIRST_LARGE_EXPONENT = 6;
 
-  /** Go writes numbers with an exponent below this power of ten. */
+  /** Go uses exponent notation below this power of ten. */
   private static final int MIN_PLAIN_EXPONENT = -4;
 
   private final Loop loop;
@@ -43,10 +44,10 @@ public final class PrometheusPage implements StatusPages.MetricsPage {
   private final ExpositionFormats formats = ExpositionFormats.init();
 
   /**
-   * Creates the page of a loop.
+   * Creates the page for one event loop.
    *
-   * @param countersWithoutTotal names of the gauges in the registry that are counters
-   * @param workers runs a task on another thread; returns false when its queue is full
+   * @param countersWithoutTotal the names of counters that are registered as gauges
+   * @param workers runs a task on another thread; returns false if its queue is full
    */
   public PrometheusPage(
       Loop loop,
@@ -74,7 +75,8 @@ public final class PrometheusPage implements StatusPages.MetricsPage {
                 ByteArrayOutputStream out = new ByteArrayOutputStream(64 << 10);
                 writer.write(out, registry.scrape());
                 String text = withGoBounds(out.toString(UTF_8), openMetrics);
-                if (!openMetrics) { // which has no counters without _total
+                if (!openMetrics) { // OpenMetrics does not allow counters without the _total
+                                    // suffix.
                   text = withCounterTypes(text, countersWithoutTotal);
                 }
                 promise.complete(new Page(writer.getContentType(), Buffer.buffer(text)));
@@ -87,7 +89,7 @@ public final class PrometheusPage implements StatusPages.MetricsPage {
         : Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
   }
 
-  /** Writes the type of a counter for those that the registry holds as gauges. */
+  /** Changes the declared type from gauge to counter for the given metrics. */
   static String withCounterTypes(String page, Set<String> counters) {
     StringBuilder out = new StringBuilder(page);
     for (String counter : counters) {
@@ -102,23 +104,22 @@ public final class PrometheusPage implements StatusPages.MetricsPage {
   }
 
   /**
-   * Rewrites the bounds of histogram buckets as Go's Prometheus client writes them: {@code
-   * le="0.0001"}, where Java writes {@code le="1.0E-4"}. A bound is a label, and Prometheus
-   * compares labels as text. With both spellings, a sum over etcd and Mooring members would be
-   * wrong.
+   * Rewrites histogram bucket bounds as Go's Prometheus client formats them: {@code le="0.0001"}
+   * instead of Java's {@code le="1.0E-4"}. A bound is a label, and Prometheus compares labels as
+   * text, so mixing the two forms would break sums across etcd and Mooring members.
    *
-   * @param openMetrics whether the page is OpenMetrics, which has {@code 2.0} instead of {@code 2}
+   * @param openMetrics whether the page is OpenMetrics, which uses {@code 2.0} instead of {@code 2}
    */
   static String withGoBounds(String page, boolean openMetrics) {
     StringBuilder out = new StringBuilder(page.length());
-    Map<String, String> converted = new HashMap<>(); // most histograms have the same bounds
+    Map<String, String> converted = new HashMap<>(); // Most histograms share their bounds.
     int copied = 0;
     int at = page.indexOf(BOUND_LABEL);
     while (at >= 0) {
       int from = at + BOUND_LABEL.length();
       int to = page.indexOf('"', from);
       boolean wholeName = page.charAt(at - 1) == ',' || page.charAt(at - 1) == '{';
-      if (wholeName && page.charAt(from) != '+') { // +Inf is the same in both
+      if (wholeName && page.charAt(from) != '+') { // +Inf needs no conversion.
         out.append(page, copied, from);
         out.append(
             converted.computeIfAbsent(
@@ -145,7 +146,7 @@ public final class PrometheusPage implements StatusPages.MetricsPage {
     return openMetrics && plain.indexOf('.') < 0 ? plain + ".0" : plain;
   }
 
-  /** Returns the decimal with the fewest digits that is still parsed as this value. */
+  /** Returns the shortest decimal that parses back to this value. */
   private static BigDecimal shortest(double value) {
     BigDecimal exact = new BigDecimal(value);
     int digits = 1;

@@ -4,8 +4,8 @@ import io.mooring.base.MemberInfo;
 import java.util.Locale;
 
 /**
- * The page at the root of a client URL, for people who open it in a browser or with curl. It names
- * the member and lists the other pages. etcd has no such page.
+ * The page at the root of a client URL, for people who open it in a browser or with curl. It
+ * identifies the member and lists the other endpoints. etcd has no such page.
  */
 final class RootPage {
 
@@ -15,9 +15,10 @@ final class RootPage {
   private final String text;
 
   /**
-   * Creates the page of a member.
+   * Creates a member's root page.
    *
-   * @param console whether there is a console, which browsers then get in place of this page
+   * @param console whether the console is enabled, in which case browsers get it instead of this
+   *     page
    */
   RootPage(MemberInfo member, boolean console) {
     String product =
@@ -78,12 +79,10 @@ final class RootPage {
             .formatted(product, identity);
   }
 
-  /** The page for a browser. */
   String html() {
     return html;
   }
 
-  /** The page for a terminal. */
   String text() {
     return text;
   }

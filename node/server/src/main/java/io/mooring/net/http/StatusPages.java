@@ -17,8 +17,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Version, health checks and metrics, with etcd's exact response bodies, and a root page that lists
- * them. As in etcd, only GET is allowed, not even HEAD. One for each event loop.
+ * The version, health and metrics endpoints, with etcd's exact response bodies, and a root page
+ * that lists them. As in etcd, only GET is allowed, not even HEAD. Each event loop has its own
+ * instance.
  */
 public final class StatusPages {
 
@@ -39,8 +40,8 @@ public final class StatusPages {
     /**
      * Renders all metrics.
      *
-     * @param accept the client's Accept header, empty for none
-     * @return completes on the client loop
+     * @param accept the client's Accept header, or an empty string if there is none
+     * @return a future that completes on the client event loop
      */
     Future<Page> render(String accept);
   }
@@ -48,7 +49,6 @@ public final class StatusPages {
   /** A rendered page. */
   public record Page(String contentType, Buffer body) {}
 
-  /** Creates the pages of a loop. */
   public StatusPages(
       MemberInfo member, Probes probes, MetricsPage metrics, DebugVariables variables) {
     this.member = member;
@@ -58,9 +58,9 @@ public final class StatusPages {
   }
 
   /**
-   * Adds all pages, as the client URLs have them.
+   * Adds all pages, for client URLs.
    *
-   * @param console whether the root page names the console
+   * @param console whether the root page mentions the console
    */
   public void addTo(Router router, boolean console) {
     addMonitoringTo(router, new RootPage(member, console));
@@ -69,7 +69,7 @@ public final class StatusPages {
     get(router, DEBUG_VARS, context -> respond(context, 200, JSON, variables.read().encode()));
   }
 
-  /** Adds the pages of the metrics URLs. Like etcd's, these have fewer. */
+  /** Adds the subset of pages that metrics URLs serve, as in etcd. */
   public void addMonitoringTo(Router router) {
     addMonitoringTo(router, new RootPage(member, false));
   }
@@ -86,7 +86,7 @@ public final class StatusPages {
     respond(context, 404, TEXT, "404 page not found\n");
   }
 
-  /** Returns the values of a parameter; none if the query is malformed. */
+  /** Returns the values of a query parameter, or an empty list if the query is malformed. */
   private static List<String> query(RoutingContext context, String name) {
     try {
       return context.queryParam(name);
@@ -112,7 +112,7 @@ public final class StatusPages {
             });
   }
 
-  /** Answers browsers, which ask for HTML, with HTML, and tools such as curl with plain text. */
+  /** Serves HTML to browsers, which ask for it, and plain text to tools such as curl. */
   private static void rootPage(RoutingContext context, RootPage page) {
     String accept = context.request().getHeader("Accept");
     boolean html = accept != null && accept.contains("text/html");
@@ -120,7 +120,7 @@ public final class StatusPages {
     respond(context, 200, html ? RootPage.HTML : TEXT, html ? page.html() : page.text());
   }
 
-  /** Adds a health check such as {@code /readyz}, and each of its parts on a path of its own. */
+  /** Adds a probe endpoint such as {@code /readyz}, plus a subpath for each of its checks. */
   private void probe(Router router, String path, boolean readiness, List<Check> checks) {
     get(router, path, context -> probe(context, readiness, checks));
     for (Check check : checks) {
@@ -150,13 +150,13 @@ public final class StatusPages {
         lines.append("[-]").append(label).append(" failed: ").append(fault).append('\n');
       }
     }
-    // This has no line while it passes, so that the list of a ready member is etcd's.
+    // This check is listed only when it fails, so that a ready member's output matches etcd's.
     if (readiness && !probes.listening()) {
       failed = true;
       lines.append("[-]client_listeners failed: ").append(Probes.NOT_LISTENING).append('\n');
     }
     if (failed) {
-      respond(context, 503, TEXT, lines + "\n"); // Go adds an end of line to every error
+      respond(context, 503, TEXT, lines + "\n"); // Go appends a newline to every error.
     } else {
       boolean verbose = !query(context, "verbose").isEmpty();
       respond(context, 200, TEXT, (verbose ? lines.toString() : "") + "ok\n");

@@ -6,17 +6,16 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
 
 /**
- * etcd's {@code /version}, which is served on client URLs and peer URLs. The fields {@code mooring}
- * and {@code engine} are additions; etcd's clients ignore unknown fields. Any loop.
+ * etcd's {@code /version} endpoint, served on client and peer URLs. The fields {@code mooring} and
+ * {@code engine} are additions; etcd's clients ignore unknown fields. May be used from any event
+ * loop.
  */
 public final class VersionPage implements Handler<HttpServerRequest> {
 
-  /** The path of the page. */
   public static final String PATH = "/version";
 
   private final String body;
 
-  /** Creates the page of a member. */
   public VersionPage(MemberInfo member) {
     this.body =
         new JsonObject()

@@ -1,10 +1,10 @@
 /**
- * The client listeners: their connections, and the HTTP that is not gRPC.
+ * The client listeners: their connections, and all HTTP other than gRPC.
  *
- * <p>{@link io.mooring.net.http.ConnectionAcceptor} admits a connection. {@code ClientVerticle} is
- * the entry point of every request on it, and runs on a client loop: gRPC calls go on to {@code
- * net.grpc}, all other requests to the {@link io.mooring.net.http.HttpRouter}. The pages for
- * health, version and metrics only read.
+ * <p>Start with {@code ClientVerticle}, the entry point of every request. It runs on a client event
+ * loop, and passes gRPC calls to {@code net.grpc} and all other requests to {@link
+ * io.mooring.net.http.HttpRouter}. Before that, {@link io.mooring.net.http.ConnectionAcceptor}
+ * admits each connection. The health, version and metrics endpoints are read-only.
  *
  * <p>Internal: not a supported API.
  */
