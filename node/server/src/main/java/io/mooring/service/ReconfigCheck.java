@@ -9,21 +9,21 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * etcd's {@code --strict-reconfig-check}: refuses changes of membership that could leave the
- * cluster without a quorum, now or at the next failure. For example, a second member may not be
+ * Implements etcd's {@code --strict-reconfig-check}: rejects membership changes that could cause a
+ * loss of quorum, either immediately or at the next failure. For example, a second member cannot be
  * added while the first one is down.
  *
- * <p>A member counts as <em>started</em> when it has a name, since a member publishes its name at
- * its first start. It counts as <em>connected</em> when its connection has been up for 5 s; this
- * member always does. The rules are those of etcd's server/etcdserver/server.go (mayAddMember,
- * mayRemoveMember, mayPromoteMember). Any thread.
+ * <p>A member counts as <em>started</em> once it has a name, which it publishes at its first
+ * startup. It counts as <em>connected</em> once its connection has been up for 5 s; this member
+ * always does. The rules follow etcd's server/etcdserver/server.go (mayAddMember, mayRemoveMember,
+ * mayPromoteMember). Thread-safe.
  */
 public final class ReconfigCheck {
 
-  /** A learner may be promoted when its log has at least this part of the leader's entries. */
+  /** A learner can be promoted once its log has at least this fraction of the leader's entries. */
   private static final double READY_RATIO = 0.9;
 
-  /** Entries that may be on their way to a learner. A tenth of a short log is less than that. */
+  /** Allowance for entries in flight to a learner, which can exceed a tenth of a short log. */
   private static final long IN_FLIGHT_ENTRIES = 16;
 
   private static final long STABLE_CONNECTION_NS = TimeUnit.SECONDS.toNanos(5);
@@ -34,10 +34,10 @@ public final class ReconfigCheck {
   private final MemberLinks links;
 
   /**
-   * Rules for changes of membership.
+   * Rules for membership changes.
    *
-   * @param strict whether to refuse changes that may cost the quorum
-   * @param maxLearners learners that the cluster may have at a time
+   * @param strict whether to reject changes that could cause a loss of quorum
+   * @param maxLearners the maximum number of learners in the cluster
    */
   public record Rules(boolean strict, int maxLearners) {
 
@@ -48,7 +48,7 @@ public final class ReconfigCheck {
   /**
    * Creates the check.
    *
-   * @param memberId this member
+   * @param memberId this member's ID
    */
   public ReconfigCheck(Rules rules, long memberId, Consensus consensus, MemberLinks links) {
     this.rules = rules;
@@ -61,14 +61,14 @@ public final class ReconfigCheck {
     return rules.maxLearners();
   }
 
-  /** Returns why no member may be added now, or null. */
+  /** Returns why a member cannot be added now, or null if it can. */
   @Nullable EtcdError add(MemberTable members, boolean learner) {
     if (!rules.strict()) {
       return null;
     }
     int voters = members.voters().size();
     int started = started(members, 0);
-    // A single started member may add a second one; otherwise a cluster restored from a backup
+    // A single-member cluster may add a second member. Otherwise a cluster restored from a backup
     // could never grow.
     boolean growsFromOne = voters == 1 && started == 1;
     if (!learner && !growsFromOne && started < quorum(voters + 1)) {
@@ -79,7 +79,7 @@ public final class ReconfigCheck {
         : null;
   }
 
-  /** Returns why a member may not be removed now, or null. */
+  /** Returns why the member cannot be removed now, or null if it can. */
   @Nullable EtcdError remove(MemberTable members, long id) {
     Member target = members.get(id);
     if (!rules.strict() || (target != null && target.getIsLearner())) {
@@ -89,21 +89,21 @@ public final class ReconfigCheck {
     if (started(members, id) < quorum(remainingVoters)) {
       return EtcdError.NOT_ENOUGH_STARTED;
     }
-    // As in etcd, the quorum here has one voter less even if the member does not exist.
+    // As in etcd, this quorum assumes one voter fewer even if the member does not exist.
     boolean up = id == memberId || links.connectedNs(id) >= 0;
     boolean losesQuorum = connected(members) - 1 < quorum(members.voters().size() - 1);
     return up && losesQuorum ? EtcdError.UNHEALTHY_CLUSTER : null;
   }
 
   /**
-   * Returns why the leader may not promote a learner now, or null. The learner's log must be nearly
-   * complete, whatever the rules are.
+   * Returns why the leader cannot promote the learner now, or null if it can. The learner's log
+   * must be nearly complete even if the strict check is disabled.
    */
   @Nullable EtcdError promote(MemberTable members, long learnerId) {
     long lastIndex = consensus.status().lastIndex();
     long matchIndex = learnerId == memberId ? lastIndex : links.matchIndex(learnerId);
     if (matchIndex == MemberLinks.UNKNOWN) {
-      // The leader has not begun to replicate to a member that was added a moment ago.
+      // The leader may not have started replicating to a member that was just added.
       return members.get(learnerId) == null
           ? EtcdError.MEMBER_NOT_FOUND
           : EtcdError.LEARNER_NOT_READY;

@@ -42,17 +42,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wires the services of a member, for the real one, the simulator and the tests alike. Every client
- * loop has services of its own; the factory holds what all loops share. Any thread.
+ * Wires a member's services, for production, the simulator and tests alike. Each client event loop
+ * gets its own services, and the factory holds what they share. Thread-safe.
  */
 public final class ServiceFactory {
 
   /**
-   * What the flags decide.
+   * Settings derived from the flags.
    *
    * @param minTtlSeconds see {@link LeaseService#minTtlSeconds}
-   * @param seeds gives each loop the seed of its lease ids, a different one each time: loops with
-   *     one seed would choose the same ids at the same time
+   * @param seeds supplies each event loop's seed for lease IDs. Every seed must be different, or
+   *     loops would choose the same IDs at the same time
    */
   public record Settings(
       MemberInfo member,
@@ -62,21 +62,21 @@ public final class ServiceFactory {
       LongSupplier seeds) {}
 
   /**
-   * The ways to the other members.
+   * Access to the rest of the cluster.
    *
-   * @param consensus for reads and for the member's own proposals
-   * @param admission for the writes of clients
-   * @param leader reaches a leader on another member
-   * @param leases the time of leases, while this member leads
+   * @param consensus used for reads and for the member's own proposals
+   * @param admission used for client writes
+   * @param leader reaches the leader if it is another member
+   * @param leases tracks lease deadlines while this member is the leader
    */
   public record Cluster(
       Consensus consensus, Admission.Shared admission, LeaderClient leader, LeaseExpiry leases) {}
 
   /**
-   * The state of this member.
+   * This member's local state.
    *
-   * @param applied the newest view of the apply thread, which may be ahead of that of consensus
-   * @param subscribe adds a receiver of the events that follow that view
+   * @param applied the apply thread's latest view, which may be ahead of the view from consensus
+   * @param subscribe registers a receiver for the events after that view
    */
   public record Store(
       Supplier<View> applied,
@@ -84,7 +84,7 @@ public final class ServiceFactory {
       PinRegistry pins,
       ReaderPool readers) {}
 
-  /** The limits on what clients may keep on the heap, for all loops together. */
+  /** Limits on the heap that clients can use, shared by all event loops. */
   public record Memory(
       MemoryAccount replies,
       ChunkPool replyChunks,
@@ -93,10 +93,11 @@ public final class ServiceFactory {
       MemoryAccount watchResponses) {}
 
   /**
-   * What only the services Maintenance, Cluster and Auth need.
+   * Dependencies that only the Maintenance, Cluster and Auth services need.
    *
-   * @param unixSeconds the wall clock, for the id of a new member and the time of a backup
-   * @param disputed whether another voter has another state, and no majority has decided
+   * @param unixSeconds the wall clock, for new member IDs and backup times
+   * @param disputed whether there is a state hash mismatch with another voting member that no
+   *     majority has resolved
    */
   public record Administration(
       StoreCapacity capacity,
@@ -109,7 +110,7 @@ public final class ServiceFactory {
       LongSupplier unixSeconds,
       BooleanSupplier disputed) {}
 
-  /** The services for keys and leases of one loop, and the parts that the others share. */
+  /** One event loop's KV and Lease services, and the components that its other services share. */
   public record Core(
       AccessControl access,
       Proposer proposer,
@@ -117,7 +118,7 @@ public final class ServiceFactory {
       LeaseService lease,
       @Nullable Auditor auditor) {}
 
-  /** All services of one loop, and their way to the state. */
+  /** All of one event loop's services, and the access control through which they read state. */
   public record Services(
       AccessControl access,
       KvService kv,
@@ -144,7 +145,6 @@ public final class ServiceFactory {
   private final LeaderRouter leaderRouter;
   private final RenewalCache renewals = new RenewalCache();
 
-  /** Creates the factory of a member. */
   public ServiceFactory(
       Settings settings,
       Cluster cluster,
@@ -168,7 +168,7 @@ public final class ServiceFactory {
             consensus, cluster.leader(), member.memberId(), settings.electionTimeoutNs());
   }
 
-  /** Creates all services of the loop of a hub. */
+  /** Creates all services for the hub's event loop. */
   public Services services(WatchHub hub, Administration administration) {
     Core core = core(hub.loop());
     AccessControl access = core.access();
@@ -195,7 +195,7 @@ public final class ServiceFactory {
         core.auditor());
   }
 
-  /** Creates the services for keys and leases of a loop. */
+  /** Creates the KV and Lease services for an event loop. */
   public Core core(Loop loop) {
     long seed = settings.seeds().getAsLong();
     LeaseReader leases = new LeaseReader(loop, store.readers());
@@ -227,7 +227,7 @@ public final class ServiceFactory {
         auditor);
   }
 
-  /** Creates the service Maintenance alone. */
+  /** Creates only the Maintenance service. */
   public MaintenanceService maintenanceService(Core core, Administration administration) {
     return new MaintenanceService(
         consensus,
@@ -242,22 +242,22 @@ public final class ServiceFactory {
         core.auditor());
   }
 
-  /** Creates the way of a loop to the leader's leases. */
+  /** Creates an event loop's access to the leader's lease deadlines. */
   public LeaseClient leaseClient(Loop loop) {
     return new LeaseClient(loop, leaderRouter, cluster.leases());
   }
 
-  /** Returns the shortest TTL that a lease is granted. */
+  /** Returns the minimum TTL with which a lease is granted. */
   public long minTtlSeconds() {
     return settings.minTtlSeconds();
   }
 
-  /** Creates a client of the services for keys and leases, which cannot watch. */
+  /** Creates a local client of the KV and Lease services. It cannot watch. */
   public LocalClient localClient(Core core) {
     return localClient(null, core.access(), core.kv(), core.lease());
   }
 
-  /** Creates a client of the services on the loop of a hub. */
+  /** Creates a local client of the services on the hub's event loop. */
   public LocalClient localClient(WatchHub hub, Services services) {
     return localClient(hub, services.access(), services.kv(), services.lease());
   }
@@ -272,7 +272,7 @@ public final class ServiceFactory {
         hub);
   }
 
-  /** Creates the service Cluster alone. */
+  /** Creates only the Cluster service. */
   public ClusterService clusterService(Core core, Administration administration) {
     return new ClusterService(
         core.access(),
@@ -284,7 +284,7 @@ public final class ServiceFactory {
         administration.unixSeconds());
   }
 
-  /** Creates the watch hub of a loop, which gets all events from now on. */
+  /** Creates and starts an event loop's watch hub, which receives all subsequent events. */
   public WatchHub startHub(Loop loop) {
     WatchHub hub =
         new WatchHub(
@@ -300,7 +300,7 @@ public final class ServiceFactory {
   }
 
   /**
-   * Creates the health checks of a loop.
+   * Creates the health probes for an event loop.
    *
    * @param listening whether the client URLs accept connections
    * @param disputed see {@link Administration#disputed}

@@ -3,10 +3,10 @@ package io.mooring.service;
 import io.mooring.base.Limits;
 
 /**
- * Limits for the requests of clients.
+ * Limits on client requests.
  *
- * @param maxRequestBytes the largest encoded write
- * @param maxTxnOps the operations in each of the three lists of a transaction
+ * @param maxRequestBytes the maximum encoded size of a write
+ * @param maxTxnOps the maximum length of each of a transaction's three lists
  */
 public record ServiceLimits(int maxRequestBytes, int maxTxnOps) {
 
@@ -14,7 +14,7 @@ public record ServiceLimits(int maxRequestBytes, int maxTxnOps) {
   public static final ServiceLimits DEFAULT =
       new ServiceLimits(Limits.REQUEST_BYTES, Limits.TXN_OPERATIONS);
 
-  /** Returns the largest gRPC message that a client may send. */
+  /** Returns the maximum size of a gRPC message from a client. */
   public int maxMessageBytes() {
     return maxRequestBytes + Limits.MESSAGE_OVERHEAD_BYTES;
   }

@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the watch responses that wait for the clients of one loop: those of each stream, and all
- * together by their account. Confined to the loop, except where a response is reported as sent.
+ * Limits the watch responses queued for one event loop's clients, both per stream and in total
+ * through a memory account. Confined to the event loop, except for the callback that reports a
+ * response as sent.
  */
 final class WatchQueues {
 
@@ -34,10 +35,10 @@ final class WatchQueues {
   /** A stream may queue more than this only while the account has memory to spare. */
   private static final long SHORT_QUEUE_BYTES = 64 << 10;
 
-  /** Pause between two looks at the memory, which other loops release too. */
+  /** Interval for polling the memory account, because other event loops also release memory. */
   private static final long MEMORY_POLL_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** Clients open a new stream after this code, and learn there what was compacted. */
+  /** This status code makes clients open a new stream, on which they learn what was compacted. */
   private static final WireError OVERTAKEN =
       new TransportError(
           Code.UNAVAILABLE, "mooring: a revision was compacted while its events were being sent");
@@ -48,7 +49,7 @@ final class WatchQueues {
   private final MemoryAccount loopMemory;
   private final SlowReaders slowReaders;
 
-  /** Streams that wait for memory, in the order of their arrival. */
+  /** Streams waiting for memory, in arrival order. */
   private final ArrayDeque<Queue> starved = new ArrayDeque<>();
 
   private final CoalescingTask nextPoll;
@@ -62,21 +63,24 @@ final class WatchQueues {
     this.slowReaders = new SlowReaders(loop);
   }
 
-  /** Bytes that wait for the clients of this loop. Any thread. */
+  /** Returns the bytes queued for this event loop's clients. Thread-safe. */
   long queuedBytes() {
     return loopMemory.usedBytes();
   }
 
   /**
-   * Creates the queue of a stream.
+   * Creates a stream's queue.
    *
-   * @param onDrain runs when the queue may have ceased to be full
+   * @param onDrain runs when the queue may no longer be full
    */
   Queue open(ReplyStream replies, Runnable onDrain) {
     return new Queue(replies, onDrain);
   }
 
-  /** Resumes as many streams as the free memory can serve; the others would read in vain. */
+  /**
+   * Resumes only as many streams as the free memory can serve. Others would read events that they
+   * cannot send.
+   */
   private void poll() {
 
     long promisedBytes = 0;
@@ -85,7 +89,8 @@ final class WatchQueues {
       Queue queue = starved.remove();
       if (!queue.replies.isClosed()) {
         if (!fits(queue.awaitedBytes, promisedBytes)) {
-          starved.add(queue); // the next poll begins with another, whose response may be smaller
+          starved.add(
+              queue); // The next poll starts with another stream, whose response may be smaller.
           break;
         }
         promisedBytes += queue.awaitedBytes;
@@ -100,10 +105,10 @@ final class WatchQueues {
   }
 
   /**
-   * Returns whether a response fits now; a single one of an ordinary size always does. Each loop
-   * may exceed the capacity by the one response that it has just asked about.
+   * Returns whether a response fits now. One of ordinary size always fits if nothing else is
+   * queued. Each event loop may exceed the capacity by the one response that it has just checked.
    *
-   * @param promisedBytes of other responses that are about to be written
+   * @param promisedBytes the size of other responses that are about to be written
    */
   private boolean fits(long responseBytes, long promisedBytes) {
     boolean alone = promisedBytes == 0 && memory.usedBytes() == 0;
@@ -111,7 +116,7 @@ final class WatchQueues {
         || loopMemory.requestCapacity(promisedBytes + responseBytes);
   }
 
-  /** The responses that wait for one client. */
+  /** The responses queued for one client. */
   final class Queue implements WatchStream {
 
     private final ReplyStream replies;
@@ -121,17 +126,17 @@ final class WatchQueues {
 
     private volatile boolean wasFull;
 
-    /** Not null while the client has more than a little to read. */
+    /** Non-null while the client has more than {@link ReplyBuffer#FREE_BYTES} left to read. */
     private SlowReaders.@Nullable Reader reader;
 
-    // All bytes that were ever queued: now, and when the client last made progress.
+    // Total bytes ever queued: now, and when the client last made progress.
     private long writtenBytes;
     private long writtenAtProgressBytes;
 
-    /** What the client had taken of them at that time. */
+    /** Total bytes that the client had read when it last made progress. */
     private long takenAtProgressBytes;
 
-    /** Size of the response for which the stream waits in {@link #starved}; otherwise 0. */
+    /** The size of the response for which the stream is waiting in {@link #starved}, or 0. */
     private long awaitedBytes;
 
     private Queue(ReplyStream replies, Runnable onDrain) {
@@ -148,12 +153,14 @@ final class WatchQueues {
         return false;
       }
       wasFull = true;
-      // Check again: if the last response left before wasFull was set, nothing would resume this
-      // stream.
+      // Check again: if the last response was sent before wasFull was set, nothing would resume
+      // this stream.
       return over(1);
     }
 
-    /** Whether the stream has reached its limits, each divided by {@code divisor}. */
+    /**
+     * Returns whether the stream has reached any of its limits, each divided by {@code divisor}.
+     */
     private boolean over(int divisor) {
       long queued = bytes.get();
       return responses.get() >= bounds.streamResponses() / divisor
@@ -161,7 +168,7 @@ final class WatchQueues {
           || (queued >= SHORT_QUEUE_BYTES / divisor && !memory.canSpare(0));
     }
 
-    /** Has {@code onDrain} run after the next response, although the queue may not be full. */
+    /** Makes {@code onDrain} run after the next response is sent, even if the queue is not full. */
     void drainAfterNextResponse() {
       wasFull = true;
     }
@@ -196,7 +203,7 @@ final class WatchQueues {
       return ReplyBuffer.of(response, () -> sent(size));
     }
 
-    /** Called when a response has been written or never will be. Any thread. */
+    /** Called when a response has been written or discarded. May run on any thread. */
     private void sent(int size) {
       responses.decrementAndGet();
       bytes.addAndGet(-size);
@@ -250,7 +257,7 @@ final class WatchQueues {
       return replies.takesParts() ? new Streamed(responseBytes) : new Joined(responseBytes);
     }
 
-    /** A response whose parts leave one by one. */
+    /** A response that is sent part by part. */
     private final class Streamed implements PartialResponse {
 
       /** The size to announce with the next part; 0 after the first. */
@@ -276,7 +283,7 @@ final class WatchQueues {
       }
     }
 
-    /** A response that takes the memory for all its parts with the first. */
+    /** A response that is assembled in memory, and reserves its full size with the first part. */
     private final class Joined implements PartialResponse {
 
       private final JoinedResponse parts;
@@ -300,7 +307,8 @@ final class WatchQueues {
         joinedBytes += part.size();
         parts.tryWrite(part);
         if (joinedBytes == responseBytes) {
-          loopMemory.release(responseBytes); // the queued response counts from here on
+          loopMemory.release(
+              responseBytes); // From here on, the queued response is counted instead.
         }
         return true;
       }

@@ -37,18 +37,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * etcd's Watch service. It decodes requests and checks permissions. {@link WatchQueues} limits the
- * responses that wait for slow clients, and everything else happens in the loop's {@link WatchHub}.
- * One for each client loop.
+ * responses queued for slow clients, and the event loop's {@link WatchHub} does everything else.
+ * Each client event loop has its own instance.
  */
 public final class WatchService {
 
-  /** Ends a stream whose first watcher is refused. */
+  /** The error that ends a stream whose first watcher is rejected. */
   public static final WireError TOO_MANY_WATCHERS =
       new TransportError(Code.UNAVAILABLE, MooringError.TOO_MANY_WATCHERS.error().text());
 
   private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[1]);
 
-  /** Pause between two checks of the open streams. */
+  /** Interval between permission checks of the open streams. */
   private static final long CHECK_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final Consensus consensus;
@@ -65,21 +65,21 @@ public final class WatchService {
   private final CoalescingTask nextCheck;
 
   /**
-   * Limits for the responses that wait for clients, and the interval of leader checks.
+   * Limits on queued responses, and the leader check interval.
    *
-   * @param streamResponses responses queued for one stream
-   * @param streamBytes bytes queued for one stream
-   * @param leaderCheckNs between two checks for a leader: an election timeout
+   * @param streamResponses the maximum number of responses queued for one stream
+   * @param streamBytes the maximum bytes queued for one stream
+   * @param leaderCheckNs the interval between checks for a leader; an election timeout
    */
   public record Bounds(int streamResponses, long streamBytes, long leaderCheckNs) {
 
-    /** Returns the limits of a member in production. */
+    /** Returns the production limits. */
     public static Bounds of(long leaderCheckNs) {
       return new Bounds(Limits.WATCH_RESPONSES, Limits.WATCH_RESPONSE_BYTES, leaderCheckNs);
     }
   }
 
-  /** Creates the service of a loop, over the hub of that loop; all loops share the memory. */
+  /** Creates the service for the hub's event loop. All loops share {@code memory}. */
   public WatchService(
       Consensus consensus,
       AccessControl access,
@@ -99,21 +99,22 @@ public final class WatchService {
     return new Stream(context, replies);
   }
 
-  /** Bytes that wait for the clients of this loop. Any thread. */
+  /** Returns the bytes queued for this event loop's clients. Thread-safe. */
   public long queuedBytes() {
     return queues.queuedBytes();
   }
 
   /**
-   * Cancels the watchers whose users may not read their keys any more. This differs from etcd,
-   * where they go on for ever.
+   * Cancels watchers whose users may no longer read their keys. In etcd, such watchers continue
+   * indefinitely.
    */
   private void checkStreams() {
     AuthTable auth = consensus.view().auth();
     boolean authChanged = auth != checkedAuth;
     checkedAuth = auth;
     if (authChanged) {
-      List.copyOf(streams).forEach(Stream::cancelDenied); // a stream may close meanwhile
+      List.copyOf(streams)
+          .forEach(Stream::cancelDenied); // Copied, because a stream may close meanwhile.
     }
     scheduleCheck();
   }
@@ -124,7 +125,10 @@ public final class WatchService {
     }
   }
 
-  /** One stream. It stays open when the client half-closes it, since the client still reads. */
+  /**
+   * One watch stream. It stays open after the client half-closes it, because the client is still
+   * reading.
+   */
   private final class Stream implements RequestHandler<WatchRequest>, WatchClient {
 
     private final CallContext context;
@@ -133,10 +137,10 @@ public final class WatchService {
     private final WatchQueues.Queue queue;
     private boolean paused;
 
-    /** Whether the stream's credentials have been sufficient for a watcher. */
+    /** Whether the stream's credentials have been accepted for at least one watcher. */
     private boolean served;
 
-    /** The user of the stream; the last one, if its token was replaced. */
+    /** The most recently authenticated user of the stream. */
     private String user = "";
 
     Stream(CallContext context, ReplyStream replies) {
@@ -201,7 +205,8 @@ public final class WatchService {
       Future<Caller> allowed = access.callerWith(context, consensus.view(), Access.reading(range));
       boolean waits = !allowed.isComplete();
       if (waits) {
-        // The token is newer than this member's state. Requests are handled in their order.
+        // The token is newer than this member's state. Pause, so that requests are handled in
+        // order.
         replies.pauseRequests();
       }
       allowed.onComplete(
@@ -221,7 +226,10 @@ public final class WatchService {
           });
     }
 
-    /** Rejects only the new watcher if a retry would lose an existing one to compaction. */
+    /**
+     * Fails the stream so that the client retries, if that can help. Rejects only the new watcher
+     * if it cannot, or if a retry would lose an existing watcher to compaction.
+     */
     private void rejectOrRetry(Throwable cause) {
       WireError retry = retryError(cause);
       if (retry != null && session.isResumable()) {
@@ -241,8 +249,9 @@ public final class WatchService {
     }
 
     /**
-     * etcd's Go client gives up a watcher that is rejected, but opens a failed stream again,
-     * perhaps to another member. So a stream fails unless that would interrupt its other watchers.
+     * Creates a watcher, or fails the stream if there are too many. etcd's Go client gives up on a
+     * rejected watcher but reopens a failed stream, possibly on another member. If failing the
+     * stream would interrupt other watchers, only the new one is rejected.
      */
     private void createOrRefuse(WatchSpec spec) {
       served = true;
@@ -264,7 +273,8 @@ public final class WatchService {
       if (session.watcherCount() == 0 || !access.enabled()) {
         return;
       }
-      // The watchers date from before authentication was enabled, so their user is not known yet.
+      // These watchers were created before authentication was enabled, so their user is not known
+      // yet.
       access
           .authenticate(context)
           .onComplete(
@@ -289,7 +299,10 @@ public final class WatchService {
           });
     }
 
-    /** Each request may add a response, so a client whose responses wait may not send more. */
+    /**
+     * Each request may add a response, so requests are not read while a client has too many
+     * responses queued.
+     */
     private boolean takesRequests() {
       if (session.deferredResponses() >= bounds.streamResponses()) {
         queue.drainAfterNextResponse();
@@ -310,8 +323,8 @@ public final class WatchService {
   }
 
   /**
-   * Formats a refusal like a Go error with a gRPC status, which etcd puts into the response: {@code
-   * rpc error: code = PermissionDenied desc = …}.
+   * Formats a rejection like a Go error with a gRPC status, which is what etcd puts in the
+   * response: {@code rpc error: code = PermissionDenied desc = …}.
    */
   private static String refusalText(Throwable cause) {
     WireError refusal =

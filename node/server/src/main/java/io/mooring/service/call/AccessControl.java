@@ -17,12 +17,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to the state of this member for everything that a client asks. A service states what a
- * request reads, and gets a view only if the caller may read that. Writes are authorized when they
- * are applied; here their callers are only authenticated.
+ * The single path by which client requests read this member's state. A service declares what a
+ * request reads, and gets a view only if the caller has permission. Writes are only authenticated
+ * here, and are authorized when they are applied.
  *
- * <p>While authentication is off, none of this costs more than one comparison. One for each client
- * loop.
+ * <p>With authentication disabled, the cost is a single comparison. Each client event loop has its
+ * own instance.
  */
 public final class AccessControl {
 
@@ -34,10 +34,10 @@ public final class AccessControl {
   private final RenewalCache renewals;
 
   /**
-   * Creates the access control of a client loop.
+   * Creates the access control for one client event loop.
    *
-   * @param leases finds the keys that are attached to leases
-   * @param renewals shared by all loops
+   * @param leases finds the keys attached to leases
+   * @param renewals shared by all event loops
    */
   public AccessControl(
       Consensus consensus, Tokens tokens, LeaseReader leases, RenewalCache renewals) {
@@ -48,10 +48,10 @@ public final class AccessControl {
   }
 
   /**
-   * Returns this member's newest view, in which other members may already be ahead.
+   * Returns this member's latest view, which may be behind other members.
    *
-   * @param access what the request reads; called only while authentication is on
-   * @return fails when the caller may not read that
+   * @param access what the request reads; called only if authentication is enabled
+   * @return the view; fails if the caller lacks permission
    */
   public Future<View> local(CallContext context, Supplier<Access> access) {
     return authorize(context, consensus.view(), access);
@@ -61,7 +61,7 @@ public final class AccessControl {
    * Returns a view that contains every write acknowledged before this call.
    *
    * @param access as for {@link #local}
-   * @return fails when there is no such view in time, or when the caller may not read it
+   * @return the view; fails if it is not available in time, or if the caller lacks permission
    */
   public Future<View> linearizable(CallContext context, Supplier<Access> access) {
     return consensus
@@ -70,11 +70,11 @@ public final class AccessControl {
   }
 
   /**
-   * Checks what a request reads in a view that it has got before, such as the keys that a lease has
-   * there.
+   * Authorizes a read from a view that the request already has, such as of the keys attached to a
+   * lease in that view.
    *
    * @param access as for {@link #local}
-   * @return the view; fails when the caller may not read that
+   * @return the view; fails if the caller lacks permission
    */
   public Future<View> authorize(CallContext context, View view, Supplier<Access> access) {
     return view.auth().enabled()
@@ -83,16 +83,16 @@ public final class AccessControl {
   }
 
   /**
-   * Authenticates the user of a call, and checks what the request reads.
+   * Authenticates a call, and authorizes what the request reads.
    *
-   * @return the user; fails when the call has none, or when the user may not read that
+   * @return the user; fails if the call has none, or if the user lacks permission
    */
   public Future<Caller> callerWith(CallContext context, View view, Access access) {
     return authenticate(context).compose(caller -> require(view, caller, access));
   }
 
   /**
-   * Checks that the user of a call may write all keys of a lease, which a renewal requires. Reads
+   * Checks that the call's user may write all of a lease's keys, which a renewal requires. Reads
    * the keys from storage only if they or the permissions have changed since the last renewal.
    *
    * @return the view that was checked; fails if the user may not renew the lease
@@ -135,18 +135,19 @@ public final class AccessControl {
     return leaseCount == 1 ? leases.withKeys(view, check) : leases.withManyKeys(view, check);
   }
 
-  /** Whether requests need a user at the moment. */
+  /** Returns whether authentication is currently enabled. */
   public boolean enabled() {
     return consensus.view().auth().enabled();
   }
 
   /**
-   * Finds the user of a call. Completes at once, unless its token or password is new here.
+   * Determines a call's user. Completes immediately, unless its token or password is new to this
+   * member.
    *
-   * @return {@link Caller#ANONYMOUS} without credentials, or while authentication is off; fails if
-   *     the token or the password is not valid
+   * @return {@link Caller#ANONYMOUS} if there are no credentials or authentication is disabled;
+   *     fails if the token or password is invalid
    */
-  @SuppressWarnings("ReferenceEquality") // identity is meant
+  @SuppressWarnings("ReferenceEquality") // Identity comparison is intended.
   public Future<Caller> authenticate(CallContext context) {
     View view = consensus.view();
     AuthTable auth = view.auth();
@@ -156,7 +157,7 @@ public final class AccessControl {
     }
     Future<Caller> verified = verify(context, view);
     Origin origin = context.origin();
-    // The member's own requests for a call have other credentials, such as those of root.
+    // Requests that the member makes on a call's behalf have other credentials, such as root's.
     return origin == null || origin.credentials() != credentials
         ? verified
         : verified.onSuccess(caller -> origin.authenticated(caller.user()));

@@ -5,15 +5,15 @@ import io.mooring.machine.auth.Caller;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a call brings along to prove its user. {@link AccessControl} looks at the first part that is
- * not null.
+ * The credentials that a call presents. {@link AccessControl} uses the first non-null one of {@code
+ * caller}, {@code token}, {@code password} and {@code certificateName}.
  *
- * @param caller the user as another member has authenticated it, for a call that this member
- *     forwards
- * @param token the token as sent, without {@code Bearer }
- * @param certificateName the common name of the client's verified certificate. Only set with {@code
+ * @param caller a user that is already authenticated, for example by the member that forwarded the
+ *     call
+ * @param token the token as sent, without the {@code Bearer } prefix
+ * @param certificateName the common name in the client's verified certificate. Set only with {@code
  *     --client-cert-auth}, and never for calls through the JSON gateway
- * @param password sent with the request, by a program that cannot renew a token
+ * @param password a password sent with the request, by a client that cannot refresh a token
  */
 public record Credentials(
     @Nullable Caller caller,
@@ -21,16 +21,16 @@ public record Credentials(
     @Nullable String certificateName,
     PasswordLogins.@Nullable Password password) {
 
-  /** Leaves out the token, with which anyone could act as its user. */
+  /** Omits the token, which would let anyone impersonate its user. */
   @Override
   public String toString() {
     return "Credentials[" + caller + ", " + certificateName + (token == null ? "]" : ", a token]");
   }
 
-  /** A call without credentials. */
+  /** No credentials. */
   public static final Credentials NONE = new Credentials(null, null, null, null);
 
-  /** The member itself, which acts as root however the users change. */
+  /** The member itself, which acts as root regardless of changes to users and roles. */
   public static final Credentials MEMBER = of(Caller.timeless(AuthTable.ROOT));
 
   /** Returns the credentials that a client has sent. */
@@ -40,7 +40,7 @@ public record Credentials(
         : new Credentials(null, token, certificateName, null);
   }
 
-  /** Returns the credentials of a call from another member. */
+  /** Returns the credentials of an already authenticated user, as in a call from another member. */
   public static Credentials of(Caller caller) {
     return new Credentials(caller, null, null, null);
   }

@@ -6,9 +6,10 @@ import io.mooring.raft.Consensus;
 import java.util.function.LongSupplier;
 
 /**
- * Ends a stream whose client requires a leader when there is none for a while: at the third check
- * in a row that finds no leader, as etcd does. The first election timeout without a leader does not
- * count, because a follower of etcd has not noticed the loss by then. On the stream's loop.
+ * Ends a stream whose client requires a leader, once there has been none for a while. As in etcd,
+ * the stream ends at the third consecutive check that finds no leader. The first election timeout
+ * without a leader does not count, because an etcd follower would not have noticed the loss yet.
+ * Runs on the stream's event loop.
  */
 public final class LeaderWatchdog {
 
@@ -29,10 +30,10 @@ public final class LeaderWatchdog {
   }
 
   /**
-   * Starts the checks of a stream that reports this member's state, if the client requires a
-   * leader. A lagging member counts as one without a leader, and fails the stream immediately.
+   * Starts monitoring a stream that reports this member's state, if the client requires a leader. A
+   * lagging member counts as leaderless, and fails the stream immediately.
    *
-   * @param intervalNs between two checks: an election timeout
+   * @param intervalNs the interval between checks; an election timeout
    */
   public static void begin(
       CallContext context, ReplyStream replies, Consensus consensus, long intervalNs) {
@@ -44,7 +45,7 @@ public final class LeaderWatchdog {
     new LeaderWatchdog(context, replies, leaderlessNs, intervalNs).start();
   }
 
-  /** Like {@link #begin}, but the stream outlasts a lag, since its answers are the leader's. */
+  /** Like {@link #begin}, but ignores lag, because the stream's responses come from the leader. */
   public static void beginForRenewals(
       CallContext context, ReplyStream replies, Consensus consensus, long intervalNs) {
     new LeaderWatchdog(context, replies, consensus::leaderlessNs, intervalNs).start();

@@ -3,12 +3,12 @@ package io.mooring.service.call;
 import io.mooring.eventloop.Holder;
 
 /**
- * The client's call that has caused a request. It stays the same when the member makes further
- * requests for that call, also as root. Confined to the call's loop.
+ * The client call that caused a request. It stays the same for any further requests that the member
+ * makes on that call's behalf, even as root. Confined to the call's event loop.
  */
 public interface Origin {
 
-  /** A call that another member has taken and forwarded, and which that member records. */
+  /** A call that another member received and forwarded. That member writes the audit record. */
   Origin FORWARDED =
       new Origin() {
         @Override
@@ -27,16 +27,16 @@ public interface Origin {
         }
       };
 
-  /** Returns the RPC, such as {@code KV/Put}, or the HTTP method and the pattern of the route. */
+  /** Returns the RPC name, such as {@code KV/Put}, or the HTTP method and route pattern. */
   String callName();
 
-  /** Returns the IP address of the client; empty if it is not known. */
+  /** Returns the client's IP address, or an empty string if it is unknown. */
   String clientAddress();
 
-  /** Returns what the client has proved its user with. */
+  /** Returns the credentials that the client presented. */
   Credentials credentials();
 
-  /** Returns the client whose share covers what the call holds. */
+  /** Returns the client that is charged for the call's resources. */
   default Holder holder() {
     return Holder.MEMBER;
   }
@@ -46,6 +46,6 @@ public interface Origin {
     return false;
   }
 
-  /** Called when the {@link #credentials} have proved a user. */
+  /** Called once the {@link #credentials} have been verified. */
   default void authenticated(String user) {}
 }

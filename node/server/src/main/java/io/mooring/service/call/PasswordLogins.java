@@ -25,27 +25,31 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the passwords of all protocols. bcrypt is far too slow for programs that send theirs with
- * each heartbeat, or log in for each stream. So a right password is remembered until it changes, by
- * a digest that is salted with its stored hash, and therefore fits no other hash.
+ * Verifies and caches passwords for all APIs. bcrypt is far too slow for clients that send their
+ * password with every heartbeat, or log in for every stream. A correct password is therefore cached
+ * until it changes, as a digest that is salted with the user's stored hash and so is valid only for
+ * that hash.
  *
- * <p>A digest is much cheaper to guess than bcrypt. It must never be stored or logged, and goes to
- * other members only over mutual TLS. Any thread.
+ * <p>A digest is much cheaper to brute-force than a bcrypt hash. It must never be persisted or
+ * logged, and is sent to other members only over mutual TLS. Thread-safe.
  */
 public final class PasswordLogins {
 
   private static final String BASIC = "Basic ";
 
-  /** So many fit into a message between members, even with the longest names. */
+  /** This many entries fit in one peer message, even with the longest user names. */
   private static final int PAGE_SIZE = 128;
 
   private final Consensus consensus;
   private final PasswordHasher passwords;
 
-  /** At most one for each user. */
+  /** At most one entry per user. */
   private final NavigableMap<String, VerifiedPassword> verified = new ConcurrentSkipListMap<>();
 
-  /** Grows after each addition. It starts at random, so that other members notice a restart. */
+  /**
+   * Incremented after each addition. It starts at a random value, so that other members notice a
+   * restart.
+   */
   private final AtomicLong version = new AtomicLong(new SecureRandom().nextLong());
 
   public PasswordLogins(Consensus consensus, PasswordHasher passwords) {
@@ -53,7 +57,10 @@ public final class PasswordLogins {
     this.passwords = passwords;
   }
 
-  /** Returns {@code user:password} from a header {@code Authorization}; null if it has none. */
+  /**
+   * Extracts {@code user:password} from an {@code Authorization} header. Returns null if it has no
+   * Basic credentials.
+   */
   public static @Nullable String ofBasic(@Nullable String header) {
     if (header == null || !header.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
       return null;
@@ -67,9 +74,10 @@ public final class PasswordLogins {
   }
 
   /**
-   * Returns the credentials for a password. While users are on, it fails if that is wrong.
+   * Returns the credentials for a password. With authentication enabled, fails if the password is
+   * wrong.
    *
-   * @param login {@code user:password}; null for none
+   * @param login {@code user:password}, or null if there is none
    */
   public Future<Credentials> check(Loop loop, long deadlineNs, @Nullable String login) {
     if (login == null) {
@@ -83,11 +91,11 @@ public final class PasswordLogins {
   }
 
   /**
-   * Checks a password against the users of one moment. A remembered one is accepted at once; any
-   * other waits for a whole hash, also if there is no such user.
+   * Verifies a password against the given users. A cached password is accepted immediately. Any
+   * other costs a full hash, even if the user does not exist.
    *
-   * @param loop the present loop, on whose clock the deadline is
-   * @return fails if the password is wrong, or if too many clients wait
+   * @param loop the current event loop, whose clock the deadline uses
+   * @return a future that fails if the password is wrong or too many clients are waiting
    */
   public Future<Void> verify(
       Loop loop, long deadlineNs, AuthTable auth, String user, String password) {
@@ -136,7 +144,7 @@ public final class PasswordLogins {
     return version.get();
   }
 
-  /** Returns a page of the remembered passwords, for another member. */
+  /** Returns a page of the cached digests, for another member. */
   public PasswordsAnswer page(PasswordsRequest request) {
     PasswordsAnswer.Builder page = PasswordsAnswer.newBuilder().setVersion(version.get());
     if (page.getVersion() != request.getKnownVersion()) {
@@ -147,7 +155,10 @@ public final class PasswordLogins {
     return page.build();
   }
 
-  /** Remembers what another member has verified, if the user has the same hash on this one. */
+  /**
+   * Caches a password that another member has verified, if the user has the same hash on this
+   * member.
+   */
   public void learn(VerifiedPassword password) {
     VerifiedPassword known = verified.get(password.getUser());
     if (known == null || !known.getHash().equals(password.getHash())) {
@@ -155,12 +166,12 @@ public final class PasswordLogins {
     }
   }
 
-  /** Drops the digests of changed passwords and deleted users, which no login matches any more. */
+  /** Drops the digests for changed passwords and deleted users, which can no longer match. */
   public void forgetOutdated() {
     verified.values().removeIf(password -> !isCurrent(password));
   }
 
-  /** Number of users whose password is remembered. */
+  /** Returns the number of users with a cached password. */
   public int size() {
     return verified.size();
   }
@@ -170,37 +181,37 @@ public final class PasswordLogins {
     return !hash.isEmpty() && hash.equals(password.getHash());
   }
 
-  /** Empty if there is no such user, or if it has no password. */
+  /** Returns an empty hash if the user does not exist or has no password. */
   private static ByteString storedHash(AuthTable auth, String user) {
     User stored = auth.user(user);
     return stored == null ? ByteString.EMPTY : stored.getPassword();
   }
 
   /**
-   * The password of one request. {@link AccessControl} checks it at each step of the request,
-   * against the users of that moment. So a query that waits outlasts any change of other users, and
-   * also that users are turned on, but not a change of its own password.
+   * The password of one request. {@link AccessControl} rechecks it against the current users at
+   * each step of the request. A blocking query therefore survives changes to other users and the
+   * enabling of authentication, but not a change to its own password.
    */
   public final class Password {
     private final String user;
     private final String text;
 
-    /** The stored hash that it is known to match; null before its first check. */
+    /** The stored hash that this password is known to match; null before the first check. */
     private volatile @Nullable ByteString matchedHash;
 
     private Password(String login) {
-      // Without a colon it is another system's token, which must not be shown as a name.
+      // Without a colon, this is another system's token, which must not be shown as a user name.
       int colon = login.indexOf(':');
       this.user = colon < 0 ? "" : login.substring(0, colon);
       this.text = login.substring(colon + 1);
     }
 
-    /** Returns the name that comes with it, unchecked. */
+    /** Returns the unverified user name. */
     public String user() {
       return user;
     }
 
-    /** Returns a text that is equal only for the same user and password, and shows neither. */
+    /** Returns a string that identifies this user and password without revealing either. */
     public String fingerprint() {
       return HexFormat.of()
           .formatHex(digest(ByteString.copyFromUtf8(user + ":"), text.getBytes(UTF_8)));
@@ -216,7 +227,7 @@ public final class PasswordLogins {
           .compose(
               right -> {
                 matchedHash = hash;
-                return check(loop, deadlineNs); // the password may have changed meanwhile
+                return check(loop, deadlineNs); // The password may have changed meanwhile.
               });
     }
   }

@@ -15,24 +15,31 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
 /**
- * Keeps {@link PasswordLogins} up to date with the users, and with the passwords that other members
- * have verified. When a member stops, all its clients log in at the others at once. To hash the
- * passwords of some hundred users then would take longer than their leases last.
+ * Keeps {@link PasswordLogins} up to date with user changes, and with the passwords that other
+ * members have verified. When a member stops, all of its clients log in to the other members
+ * simultaneously. Hashing the passwords of a few hundred users at that point would take longer than
+ * their leases last.
  *
- * <p>No login waits for this. If a member does not answer, for example because it lacks mutual TLS,
- * its passwords are hashed here once more. Confined to one loop.
+ * <p>Logins never wait for this task. If a member does not respond, for example because mutual TLS
+ * is not configured, its passwords are simply hashed again here. Confined to one event loop.
  */
 public final class PasswordSync {
 
-  /** If a member dies, the others lack at most what it hashed in this time plus a ping interval. */
+  /**
+   * If a member fails, the others are missing at most the passwords that it hashed in the last
+   * period plus one ping interval.
+   */
   public static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The way to the other members. */
+  /** The transport to other members. */
   @FunctionalInterface
   public interface Network {
-    /** Asks a member for a {@linkplain PasswordLogins#page page}; completes on the same loop. */
+    /**
+     * Requests a {@linkplain PasswordLogins#page page} from a member. Completes on the same event
+     * loop.
+     */
     Future<PasswordsAnswer> passwords(long memberId, PasswordsRequest request, long timeoutNs);
   }
 
@@ -42,20 +49,20 @@ public final class PasswordSync {
   private final LongUnaryOperator reportedVersions;
   private final Network network;
 
-  /** The members whose answer is awaited. */
+  /** The members with a fetch in progress. */
   private final Set<Long> fetching = new HashSet<>();
 
-  /** By member: the version of its passwords that was fetched at {@link #authRevision}. */
+  /** The cache version fetched from each member at the current {@link #authRevision}. */
   private final Map<Long, Long> versions = new HashMap<>();
 
   private long authRevision;
 
   /**
-   * Creates the task of a member.
+   * Creates a member's sync task.
    *
-   * @param peers the ids of the other members that are connected
-   * @param reportedVersions the cache version that a member has last reported, or 0. A member is
-   *     not polled while that version has been fetched
+   * @param peers the IDs of the other members that are connected
+   * @param reportedVersions returns the cache version that a member last reported, or 0. A member
+   *     is not polled if that version has already been fetched
    */
   public PasswordSync(
       PasswordLogins logins,
@@ -71,16 +78,17 @@ public final class PasswordSync {
   }
 
   /**
-   * To be called once in each {@link #PERIOD_NS}.
+   * Runs one round. Call it once per {@link #PERIOD_NS}.
    *
-   * @return succeeds when each member that this call asks has answered or failed
+   * @return a future that succeeds once every member polled in this round has responded or failed
    */
   public Future<Void> run() {
     AuthTable auth = users.get();
     if (auth.revision() != authRevision) {
       authRevision = auth.revision();
       logins.forgetOutdated();
-      versions.clear(); // this member has ignored the passwords that it had not applied yet
+      versions
+          .clear(); // Fetch again: entries for password changes not yet applied here were ignored.
     }
     List<Long> connected = auth.enabled() ? peers.get() : List.of();
     versions.keySet().retainAll(connected);
@@ -104,7 +112,10 @@ public final class PasswordSync {
             });
   }
 
-  /** Returns the version of the first page, since a later addition may belong on that page. */
+  /**
+   * Fetches all pages. Returns the first page's version, because a later addition may belong on a
+   * page already fetched.
+   */
   private Future<Long> fetchPages(long memberId, PasswordsRequest first) {
     Promise<Long> version = Promise.promise();
     network
@@ -114,7 +125,10 @@ public final class PasswordSync {
     return version.future();
   }
 
-  /** Learns a page and all that follow it. A chain of futures would take stack for each page. */
+  /**
+   * Caches a page and fetches the following ones. Uses a promise, because a chain of futures would
+   * use stack for every page.
+   */
   private void learn(long memberId, PasswordsAnswer page, long firstVersion, Promise<Long> done) {
     if (page.getPasswordsCount() == 0) {
       done.complete(firstVersion);

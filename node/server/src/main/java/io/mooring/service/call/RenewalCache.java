@@ -39,12 +39,12 @@ public final class RenewalCache {
   /**
    * Records a successful check.
    *
-   * @param lease from a view that is no newer than the keys that were checked
-   * @param permissions {@link Authorizer#permissionsToken} in the same view
-   * @param existing the leases of the newest view
+   * @param lease the lease from a view that is no newer than the keys that were checked
+   * @param permissions the {@link Authorizer#permissionsToken} in the same view
+   * @param existing the leases in the latest view
    */
   void add(Lease lease, Object permissions, LeaseTable existing) {
-    Long id = lease.id(); // one box for both collections
+    Long id = lease.id(); // One boxed value for both collections.
     if (entries.put(id, new Entry(lease.grantIndex(), lease.keysVersion(), permissions)) == null) {
       sweepOrder.add(id);
     }

@@ -4,63 +4,67 @@ import io.mooring.api.error.WireError;
 import io.mooring.read.ReplyBuffer;
 
 /**
- * The replies of a streaming call. A {@link RequestHandler} is the other half of the same call.
+ * The response side of a streaming call. A {@link RequestHandler} is the request side of the same
+ * call.
  *
- * <p>All methods are called on the call's client loop. A stream may close at any moment; calls
- * after that have no effect and never throw.
+ * <p>All methods are called on the call's client event loop. A stream may close at any time; later
+ * method calls have no effect and never throw.
  *
- * <p>A stream closes once: when the service ends or fails it, when the client cancels it, when its
- * deadline passes, or when the connection breaks. {@link #onClose} runs in all these cases.
+ * <p>A stream closes exactly once: when the service ends or fails it, the client cancels it, its
+ * deadline expires, or the connection breaks. The {@link #onClose} action runs in all of these
+ * cases.
  */
 public interface ReplyStream {
 
   /**
-   * Whether the client reads more slowly than the service writes. Further messages are buffered in
-   * memory, so a service with much to send stops here and continues at {@link #onDrain}.
+   * Returns whether the client is reading more slowly than the service writes. Further messages are
+   * buffered in memory, so a service with a lot to send should pause and resume in {@link
+   * #onDrain}.
    */
   boolean full();
 
   /**
-   * Sends a message. All messages of one turn of the loop leave in one flush. The stream takes over
-   * the buffer and closes it, even if the stream itself is closed already.
+   * Sends a message. All messages from one event loop iteration are flushed together. The stream
+   * takes ownership of the buffer and closes it, even if the stream is already closed.
    */
   void send(ReplyBuffer reply);
 
-  /** Whether a message can be sent in parts, so that it never has to be in memory as a whole. */
+  /**
+   * Returns whether a message can be sent in parts, so that it never has to be entirely in memory.
+   */
   default boolean takesParts() {
     return false;
   }
 
   /**
-   * Sends a part of a message, if the stream {@link #takesParts}; otherwise like {@link #send}.
-   * Until the message is complete, the stream may only get further parts, or fail.
+   * Like {@link #send}, but sends part of a message. Requires {@link #takesParts}. Until the
+   * message is complete, the caller may only send further parts or fail the stream.
    *
-   * @param messageBytes size of the whole message with its first part, and 0 with the others
+   * @param messageBytes the size of the whole message for the first part, and 0 for the other parts
    */
   default void sendPart(ReplyBuffer part, int messageBytes) {
     throw new UnsupportedOperationException("this stream takes only whole messages");
   }
 
-  /** Closes the stream at once, and drops the messages that its client has not taken. */
+  /** Closes the stream immediately, and discards the messages that its client has not read. */
   default void reset() {
     fail(ReplyBuffer.REFUSAL);
   }
 
-  /** Sets what runs each time a {@link #full} stream can take more messages. */
+  /** Sets the action to run each time a {@link #full} stream becomes writable again. */
   void onDrain(Runnable action);
 
   /**
-   * Sets what runs when the stream closes, in place of any earlier action. If the stream is closed
-   * already, the action runs at once.
+   * Sets the action to run when the stream closes, replacing any previous one. If the stream is
+   * already closed, the action runs immediately.
    */
   void onClose(Runnable action);
 
-  /** Returns the IP address of the client; empty if it is not known. */
+  /** Returns the client's IP address, or an empty string if it is unknown. */
   default String clientAddress() {
     return "";
   }
 
-  /** Whether the stream has closed. */
   boolean isClosed();
 
   /** Ends the stream with status OK after all messages sent so far. */
@@ -71,16 +75,18 @@ public interface ReplyStream {
 
   /**
    * Ends the stream with the cause of a failed future. An {@link
-   * io.mooring.api.error.EtcdException} becomes its error; anything else is a defect and is logged.
+   * io.mooring.api.error.EtcdException} is reported as its error; anything else is a bug and is
+   * logged.
    */
   void fail(Throwable cause);
 
   /**
-   * Stops reading requests, for a service that cannot take more now. About a dozen requests that
-   * have arrived already are still delivered. Then HTTP/2 flow control stops the client.
+   * Stops reading requests, for a service that cannot accept more for now. About a dozen requests
+   * that have already arrived are still delivered, after which HTTP/2 flow control stops the
+   * client.
    */
   void pauseRequests();
 
-  /** Continues to read requests. */
+  /** Resumes reading requests. */
   void resumeRequests();
 }

@@ -11,29 +11,35 @@ import it.unimi.dsi.fastutil.ints.Int2LongLinkedOpenHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Chooses errors after which a client resumes its watches, if a retry can succeed.
+ * Chooses errors that make a client resume its watches, if a retry can succeed.
  *
  * <p>etcd's Go client never recreates a canceled watcher. It does reopen a stream that fails with
  * {@code UNAVAILABLE} or {@code INTERNAL}, except for "no leader", and resumes every watcher on it.
  * It authenticates before each attempt, and gives up if that call fails with any of etcd's own
  * messages, even one with a retryable status. It backs off for at most 100 ms.
  *
- * <p>jetcd and Mooring's client reopen failed streams too, but replace their token only after a
- * cancellation that says it is invalid. Stale tokens therefore fail only the Go client's streams.
+ * <p>jetcd and Mooring's client also reopen failed streams, but replace their token only after a
+ * cancellation that reports it as invalid. A stale token therefore fails the stream only for the Go
+ * client.
  *
- * <p>An instance is confined to one client loop.
+ * <p>An instance is confined to one client event loop.
  */
 public final class StreamRetries {
 
-  /** The backoff that the Go client lacks. */
+  /** Delays a failed login on the server, to make up for the Go client's short backoff. */
   private static final long LOGIN_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** Streams that share a token all retry within this time. A later use means it is static. */
+  /**
+   * Streams that share a token all retry within this time. A token that is used later than that is
+   * static.
+   */
   private static final long TOKEN_RETRY_NS = TimeUnit.SECONDS.toNanos(2);
 
   private static final int MAX_REJECTED_TOKENS = 4096;
 
-  /** When each token was first rejected, by its hash code, least recently used first. */
+  /**
+   * The time of each token's first rejection, keyed by its hash code, least recently used first.
+   */
   private final Int2LongLinkedOpenHashMap rejectedNs = new Int2LongLinkedOpenHashMap();
 
   /** Returns an error with the same meaning, which every client retries. */
@@ -49,7 +55,10 @@ public final class StreamRetries {
     };
   }
 
-  /** Returns the failure of an Authenticate call, which may precede a Go client's watch stream. */
+  /**
+   * Fails an Authenticate call. A transient error is made retryable for the Go client, which may be
+   * logging in to reopen a watch stream.
+   */
   public static <T> Future<T> failLogin(CallContext context, Throwable cause) {
     if (!isGoClient(context)
         || !(cause instanceof EtcdException failure)
@@ -67,11 +76,11 @@ public final class StreamRetries {
   }
 
   /**
-   * Returns whether a watch stream should fail, so that its client reopens it with a new token. A
-   * client that keeps presenting the same token, or none, soon gets the cancellation instead.
+   * Returns whether a watch stream should fail so that its client reopens it with a new token. A
+   * client that keeps presenting the same token, or none, soon gets a cancellation instead.
    *
    * @param error why a watcher was rejected
-   * @param served whether the stream's credentials were sufficient earlier
+   * @param served whether the stream's credentials were accepted earlier
    */
   public boolean curedByNewToken(CallContext context, WireError error, boolean served) {
     boolean stale =

@@ -19,12 +19,13 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Questions to any member, this one included: a browser, for example, talks to one member only. The
- * user travels with the question, and the access control of the member that answers checks it.
+ * Sends queries to any member, including this one. A browser, for example, talks to only one member
+ * but needs data from the others. The query carries the user, and the responding member's access
+ * control checks it.
  *
- * <p>A question is {@code {topic, user, authRevision, arguments}}, and its response {@code
+ * <p>A query is {@code {topic, user, authRevision, arguments}}, and its response is either {@code
  * {answer}} or {@code {code, message}}. Members of different releases exchange these, so topics and
- * fields are only ever added. Any thread.
+ * fields may only be added. Thread-safe.
  */
 public final class Inquiries {
 
@@ -33,18 +34,18 @@ public final class Inquiries {
   private static final WireError NO_ANSWER =
       new TransportError(Code.UNAVAILABLE, "mooring: the member is not responding");
 
-  /** The way to the other members. */
+  /** The transport to other members. */
   @FunctionalInterface
   public interface Network {
     /**
-     * Sends a question once.
+     * Sends a query, without retrying.
      *
-     * @return completes on the loop
+     * @return a future that completes on {@code loop}
      */
     Future<String> inquire(Loop loop, long memberId, String question, long timeoutNs);
   }
 
-  /** Answers the questions of a topic, on the loop of the context, and completes there. */
+  /** Handles the queries for one topic. Runs and completes on the context's event loop. */
   @FunctionalInterface
   public interface Handler {
     Future<JsonObject> answer(CallContext context, JsonObject arguments);
@@ -57,23 +58,23 @@ public final class Inquiries {
   private final Network network;
   private final Map<String, Topic> topics = new ConcurrentHashMap<>();
 
-  /** Creates the inquiries of a member, without any topic. */
+  /** Creates an instance with no topics. */
   public Inquiries(long memberId, AccessControl access, Network network) {
     this.memberId = memberId;
     this.access = access;
     this.network = network;
   }
 
-  /** Adds a topic; its handler runs only for a user who has what it needs. */
+  /** Registers a topic. Its handler runs only for a user who satisfies {@code need}. */
   public void answer(String topic, Need need, Handler handler) {
     Check.that(topics.put(topic, new Topic(need, handler)) == null, "a topic with two handlers");
   }
 
   /**
-   * Asks a member, until the deadline of the context, which must have one.
+   * Queries a member, and waits until the context's deadline, which is required.
    *
-   * @return fails with the member's own error; with {@code UNIMPLEMENTED} if its release lacks the
-   *     topic; with {@code UNAVAILABLE} without an answer
+   * @return the result; fails with the member's own error, with {@code UNIMPLEMENTED} if its
+   *     release does not support the topic, or with {@code UNAVAILABLE} if it does not respond
    */
   public Future<JsonObject> ask(
       CallContext context, long member, String topic, JsonObject arguments) {
@@ -118,10 +119,10 @@ public final class Inquiries {
   }
 
   /**
-   * Responds to the question of another member.
+   * Responds to a query from another member.
    *
-   * @param loop the present loop, on whose clock the deadline is
-   * @return fails if the question is malformed
+   * @param loop the current event loop, whose clock the deadline uses
+   * @return the encoded response; fails if the query is malformed
    */
   public Future<String> respond(Loop loop, String question, long deadlineNs) {
     return Future.succeededFuture(question)

@@ -1,5 +1,6 @@
 /**
- * Questions of one member to another, outside the log: for the console, and to confirm a probe.
+ * Queries from one member to another, outside the Raft log. They serve the console and confirm
+ * health check probes. See {@link io.mooring.service.inquiry.Inquiries}.
  *
  * <p>Internal: not a supported API.
  */

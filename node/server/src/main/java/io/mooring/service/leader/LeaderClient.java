@@ -7,34 +7,34 @@ import io.mooring.machine.auth.Caller;
 import io.vertx.core.Future;
 
 /**
- * Sends requests to a leader on another member, each of them once.
+ * Sends requests to a remote leader, without retrying.
  *
- * <p>A future that fails with an {@link io.mooring.api.error.EtcdException} carries the answer of
- * that member; {@code NOT_LEADER} means that it does not lead. Any other failure means that no
- * answer arrived.
+ * <p>If a future fails with an {@link io.mooring.api.error.EtcdException}, that error is the remote
+ * member's response; {@code NOT_LEADER} means that it is not the leader. Any other failure means
+ * that no response arrived.
  */
 public interface LeaderClient {
 
   /**
    * Renews leases.
    *
-   * @param loop the future completes there
-   * @param term this member's, read after the renewals arrived
-   * @return as {@link io.mooring.lease.LeaseExpiry#renew}
+   * @param loop the event loop on which the future completes
+   * @param term this member's term, read after the renewals arrived
+   * @return the same as {@link io.mooring.lease.LeaseExpiry#renew}
    */
   Future<long[]> renew(Loop loop, long leaderId, long term, long[] ids, long timeoutNs);
 
   /**
-   * Returns the remaining time of a lease.
+   * Returns a lease's remaining time.
    *
-   * @return as {@link io.mooring.lease.LeaseExpiry#remainingNs}
+   * @return the same as {@link io.mooring.lease.LeaseExpiry#remainingNs}
    */
   Future<Long> remainingNs(Loop loop, long leaderId, long leaseId, long timeoutNs);
 
   /**
    * Promotes a learner.
    *
-   * @param caller the user of the client that wants this
+   * @param caller the user who requested the promotion
    */
   Future<MemberPromoteResponse> promote(
       Loop loop, long leaderId, Caller caller, MemberPromoteRequest request, long timeoutNs);

@@ -13,15 +13,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Sends requests that only the leader can answer to the leader, which may be this member or another
- * one. A request is repeated while leadership moves or the leader cannot be reached.
+ * Routes leader-only requests to the leader, which may be this member or another. A request is
+ * retried while leadership is changing or the leader is unreachable.
  *
- * <p>As in etcd, a request that finds no leader within its time fails with "no leader", and one
- * that finds a leader but gets no answer fails with "request timed out". Any loop.
+ * <p>As in etcd, a request that times out fails with "no leader" if there is no leader, and with
+ * "request timed out" if the leader does not respond. May be used from any event loop.
  */
 public final class LeaderRouter {
 
-  /** Between two attempts. */
   private static final long RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final Consensus consensus;
@@ -30,9 +29,9 @@ public final class LeaderRouter {
   private final long electionTimeoutNs;
 
   /**
-   * Creates the router of a member.
+   * Creates a member's router.
    *
-   * @param otherMembers reaches the leader when it is another member
+   * @param otherMembers reaches the leader if it is another member
    */
   public LeaderRouter(
       Consensus consensus, LeaderClient otherMembers, long memberId, long electionTimeoutNs) {
@@ -48,12 +47,12 @@ public final class LeaderRouter {
     /**
      * Sends the request once.
      *
-     * @param timeoutNs the attempt fails after this time
+     * @param timeoutNs the timeout for this attempt
      */
     Future<T> send(LeaderClient client, long leaderId, long timeoutNs);
   }
 
-  /** A request that waits for its answer. */
+  /** A request in progress. */
   private record Call<T>(
       Loop loop,
       long deadlineNs,
@@ -62,29 +61,29 @@ public final class LeaderRouter {
       boolean failOnDemotion,
       Promise<T> promise) {}
 
-  /** Whether a member leads, as far as this member knows. */
+  /** Returns whether the given member is the leader, as far as this member knows. */
   public static boolean isLeader(Consensus consensus, long memberId) {
     return consensus.status().leaderId() == memberId;
   }
 
-  /** Whether this member leads, as far as it knows. */
+  /** Returns whether this member is the leader, as far as it knows. */
   public boolean isLeader() {
     return isLeader(consensus, memberId);
   }
 
-  /** Returns the newest term that this member knows. */
+  /** Returns the latest term that this member knows. */
   long term() {
     return consensus.status().term();
   }
 
   /**
-   * Retries a request until it is answered or times out.
+   * Retries a request until it gets a response or times out.
    *
-   * @param loop the loop on which the future completes
+   * @param loop the event loop on which the future completes
    * @param deadlineNs the client's deadline, on that loop's clock
-   * @param local answers while this member leads
+   * @param local serves the request if this member is the leader
    * @param remote sends the request to another member; may be called several times, so the request
-   *     must be safe to repeat
+   *     must be safe to retry
    */
   public <T> Future<T> call(
       Loop loop, long deadlineNs, Supplier<Future<T>> local, RemoteCall<T> remote) {
@@ -92,8 +91,8 @@ public final class LeaderRouter {
   }
 
   /**
-   * Does the same as {@link #call}, but fails with "leader changed" if this member leads and is
-   * demoted before it has answered. etcd's LeaseTimeToLive behaves this way.
+   * Like {@link #call}, but fails with "leader changed" if this member is the leader and steps down
+   * before responding. etcd's LeaseTimeToLive behaves this way.
    */
   <T> Future<T> callUnlessDemoted(
       Loop loop, long deadlineNs, Supplier<Future<T>> local, RemoteCall<T> remote) {
@@ -106,7 +105,7 @@ public final class LeaderRouter {
       Supplier<Future<T>> local,
       RemoteCall<T> remote,
       boolean failOnDemotion) {
-    // etcd's limit for a request to the leader: 5 s and two election timeouts.
+    // etcd's timeout for a request to the leader: 5 s plus two election timeouts.
     long latestNs = loop.nowNs() + TimeoutPolicy.requestTimeoutNs(electionTimeoutNs);
     Promise<T> promise = loop.promise();
     attempt(
@@ -125,7 +124,8 @@ public final class LeaderRouter {
     } else if (leaderId == memberId) {
       call.local.get().onComplete(answer -> complete(call, answer, call.failOnDemotion));
     } else {
-      // A paused or unreachable leader must not use up all the time: another may be elected soon.
+      // A paused or unreachable leader must not use up the whole deadline, because another may be
+      // elected soon.
       long attemptNs = Math.min(remainingNs, 2 * electionTimeoutNs);
       call.remote
           .send(otherMembers, leaderId, attemptNs)
@@ -147,12 +147,12 @@ public final class LeaderRouter {
     call.loop.timer(RETRY_DELAY_NS, () -> attempt(call));
   }
 
-  /** Whether a request has failed because the member that had it does not lead any more. */
+  /** Returns whether a request failed because the member serving it lost leadership. */
   static boolean isDemotion(Throwable cause) {
     return EtcdException.is(cause, EtcdError.LEADER_CHANGED);
   }
 
-  /** Whether the leader has refused the request itself, so that another attempt cannot help. */
+  /** Returns whether the leader rejected the request itself, so that a retry cannot help. */
   private static boolean isFinal(Throwable cause) {
     if (!(cause instanceof EtcdException refusal)) {
       return false;

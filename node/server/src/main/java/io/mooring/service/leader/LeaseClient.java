@@ -11,24 +11,33 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the Lease service access to the deadlines of leases, which only the leader keeps: those of
- * this member while it leads, those of another member otherwise.
+ * Gives the Lease service access to lease deadlines, which only the leader tracks. Requests are
+ * served locally while this member is the leader, and are otherwise forwarded.
  *
- * <p>Clients renew each lease several times during its TTL, tens of thousands of times per second
- * in a large cluster. All renewals that arrive in one turn of the client loop, on whatever streams,
- * therefore travel as one message. The {@link io.mooring.lease} package comment shows its path.
+ * <p>Clients renew each lease several times per TTL, which adds up to tens of thousands of renewals
+ * per second in a large cluster. All renewals that arrive in one event loop iteration, on any
+ * stream, are therefore batched into one message. The {@link io.mooring.lease} package comment
+ * shows its path.
  *
- * <p>One for each client loop, and confined to it.
+ * <p>Each client event loop has its own instance, confined to that loop.
  */
 public final class LeaseClient {
 
-  /** Renewals in one message. The leader serves a message at once, while others wait. */
+  /**
+   * Maximum renewals per message. The leader processes a message in one step, while other work
+   * waits.
+   */
   private static final int MAX_RENEWALS = 1_000;
 
-  /** With this many messages unanswered, the leader is busy or down, and renewals accumulate. */
+  /**
+   * With this many messages outstanding, the leader is busy or down, so new renewals accumulate.
+   */
   private static final int MAX_MESSAGES_IN_FLIGHT = 8;
 
-  /** The longest that they then wait for a response, since their leader may have died. */
+  /**
+   * The longest that accumulated renewals wait for an outstanding response, because that leader may
+   * have failed.
+   */
   private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final Loop loop;
@@ -38,10 +47,13 @@ public final class LeaseClient {
   private List<Promise<Long>> renewing = new ArrayList<>();
   private int messagesInFlight;
 
-  /** Sends the {@link #renewals}; null if there are none, or they leave in this turn. */
+  /**
+   * The timer that sends {@link #renewals}; null if there are none, or if they are sent in this
+   * event loop iteration.
+   */
   private Loop.@Nullable Timer gathering;
 
-  /** Creates the client of a loop; {@code local} has the deadlines of this member. */
+  /** Creates the instance for one event loop. {@code local} tracks this member's own deadlines. */
   public LeaseClient(Loop loop, LeaderRouter leaderRouter, LeaseExpiry local) {
     this.loop = loop;
     this.leaderRouter = leaderRouter;
@@ -51,7 +63,7 @@ public final class LeaseClient {
   /**
    * Renews a lease.
    *
-   * @return its TTL in seconds; 0 when the lease does not exist or has expired
+   * @return its TTL in seconds, or 0 if the lease does not exist or has expired
    */
   public Future<Long> renew(long leaseId) {
     Promise<Long> promise = loop.promise();
@@ -106,8 +118,9 @@ public final class LeaseClient {
   }
 
   /**
-   * Completes a renewal. One that came after the deadline waits until the lease is revoked. If the
-   * leader changes first, the lease may live on, and the next leader gets the renewal.
+   * Completes a renewal. A renewal that arrived after the lease's deadline waits until the lease is
+   * revoked. If the leader changes first, the lease may survive, so the renewal is sent to the new
+   * leader.
    */
   private void renewed(long leaseId, long term, long ttlSeconds, Promise<Long> promise) {
     if (ttlSeconds == LeaseExpiry.EXPIRING) {
@@ -121,7 +134,7 @@ public final class LeaseClient {
     }
   }
 
-  /** Returns the remaining time of a lease from the leader; see {@link LeaseExpiry#remainingNs}. */
+  /** Gets a lease's remaining time from the leader; see {@link LeaseExpiry#remainingNs}. */
   public Future<Long> remainingNs(long deadlineNs, long leaseId) {
     return leaderRouter.callUnlessDemoted(
         loop,
@@ -130,14 +143,14 @@ public final class LeaseClient {
         (leader, leaderId, timeoutNs) -> leader.remainingNs(loop, leaderId, leaseId, timeoutNs));
   }
 
-  /** Returns the deadlines that this member keeps; see {@link LeaseExpiry#remaining}. */
+  /** Returns the deadlines that this member tracks; see {@link LeaseExpiry#remaining}. */
   public Future<long[]> remainingHere() {
     return local.remaining(loop);
   }
 
   /**
-   * Whether this member leads. Its view then contains every lease for which {@link #remainingNs}
-   * returns a time.
+   * Returns whether this member is the leader. If so, its view contains every lease for which
+   * {@link #remainingNs} returns a time.
    */
   public boolean isLeader() {
     return leaderRouter.isLeader();

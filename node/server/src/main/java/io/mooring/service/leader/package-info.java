@@ -1,9 +1,9 @@
 /**
- * The way to the leader, for requests that only the leader can answer: the time of leases, and the
- * promotion of learners.
+ * Forwards requests that only the leader can serve: lease renewals, TTL queries and learner
+ * promotion. Start with {@link io.mooring.service.leader.LeaderRouter}.
  *
- * <p>Results arrive on the loop that asked. This package has no sockets; the member gives it a
- * {@link io.mooring.service.leader.LeaderClient}.
+ * <p>Results arrive on the requesting event loop. This package opens no sockets; the member
+ * supplies a {@link io.mooring.service.leader.LeaderClient}.
  *
  * <p>Internal: not a supported API.
  */

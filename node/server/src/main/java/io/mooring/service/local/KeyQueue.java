@@ -28,9 +28,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues for the ownership of a name, which is a lock or the leadership of an election. Each
- * candidate has a key below the name. The key ends with the candidate's lease and disappears with
- * it. The oldest key owns the name:
+ * Queues candidates for ownership of a name, which is a lock or an election's leadership. Each
+ * candidate has a key under the name. The key ends with the candidate's lease ID, and is attached
+ * to that lease. The oldest key owns the name:
  *
  * <pre>
  *   name/694d9a   created at revision 7    the owner
@@ -38,36 +38,36 @@ import org.jspecify.annotations.Nullable;
  *   name/694d9f   created at revision 12   waits until 694d9c is gone
  * </pre>
  *
- * <p>A waiting call watches its own key and the one before it. The end of an owner therefore wakes
- * one call, however many wait. A call that has waited succeeds after a linearizable read that has
- * found its key, with no older one (P26).
+ * <p>A waiting call watches its own key and its predecessor's, so an owner's release wakes only one
+ * call, however many are waiting. A call that has waited succeeds only after a linearizable read
+ * finds its key and no older one (P26).
  *
- * <p>A call that ends without success removes its key. It must not do so if the client has sent the
- * request again meanwhile, perhaps to another member, and now owns the name with the same key.
- * Therefore each call writes the key, even if it exists, and removes it only if no later call has
- * written it. etcd does not write an existing key. The calls may also arrive in the other order, so
- * one that has found the key in place removes it only while an older key exists. The repeated call
- * then fails, but no owner loses its name.
+ * <p>A call that ends without success removes its key. It must not do so if the client has
+ * meanwhile retried the request, possibly on another member, and now owns the name with the same
+ * key. Unlike in etcd, each call therefore writes the key even if it already exists, and removes it
+ * only if no later call has written it. The calls may also arrive in the opposite order, so a call
+ * that found the key already present removes it only while an older key exists. The retry then
+ * fails, but an owner never loses the name.
  *
- * <p>A key may thus stay until its lease ends: if its turn comes before such a call has removed it,
- * or if its write times out with an unknown outcome.
+ * <p>As a result, a key may remain until its lease expires. This happens if it becomes the oldest
+ * before such a call has removed it, or if its write times out with an unknown outcome.
  *
- * <p>One for each client loop, and confined to it.
+ * <p>Each client event loop has its own instance, confined to that loop.
  */
 public final class KeyQueue {
 
   private static final ByteString SLASH = ByteString.copyFromUtf8("/");
 
-  /** The byte after a slash. It ends the range of the keys below a name. */
+  /** The byte that follows a slash, used as the range end for the keys under a name. */
   private static final ByteString AFTER_SLASH = ByteString.copyFromUtf8("0");
 
-  /** Pause before a request is repeated that has failed for a temporary reason. */
+  /** Delay before retrying a request that failed with a transient error. */
   public static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final LocalClient client;
   private final Consensus consensus;
 
-  /** Creates the queues of a loop, over the client of that loop. */
+  /** Creates the instance for one event loop, using that loop's client. */
   public KeyQueue(LocalClient client, Consensus consensus) {
     this.client = client;
     this.consensus = consensus;
@@ -76,20 +76,21 @@ public final class KeyQueue {
   /**
    * What a call wants to own.
    *
-   * @param leaseId for the key; 0 for a new lease
-   * @param value for the key; null keeps the value of an existing key
-   * @param lost the error when the key disappears while the call waits
+   * @param leaseId the key's lease; 0 to grant a new one
+   * @param value the key's value; null keeps the value of an existing key
+   * @param lost the error to report if the key disappears while the call is waiting
    */
   public record Claim(ByteString name, long leaseId, @Nullable ByteString value, EtcdError lost) {}
 
   /**
-   * A name that a call has come to own.
+   * A name that a call has acquired.
    *
-   * @param key in the queue
-   * @param leaseId of the key
-   * @param createRevision of the key; larger for each later owner
-   * @param enteredRevision store revision when the call entered the queue
-   * @param ownedRevision store revision at which the key was the oldest, and so a fencing token
+   * @param key the call's key in the queue
+   * @param leaseId the key's lease
+   * @param createRevision the key's create revision, which increases with each owner
+   * @param enteredRevision the store revision when the call entered the queue
+   * @param ownedRevision a store revision at which the key was the oldest, which makes it a fencing
+   *     token
    */
   public record Ownership(
       ByteString key,
@@ -98,12 +99,12 @@ public final class KeyQueue {
       long enteredRevision,
       long ownedRevision) {}
 
-  /** Returns the range of all keys below a name. */
+  /** Returns the range of all keys under a name. */
   public static KeyRange below(ByteString name) {
     return KeyRange.of(name.concat(SLASH), name.concat(AFTER_SLASH));
   }
 
-  /** Returns the request for the oldest key below a name. */
+  /** Returns a request for the oldest key under a name. */
   public static RangeRequest.Builder oldest(ByteString name) {
     return byAge(name, RangeRequest.SortOrder.ASCEND);
   }
@@ -118,17 +119,17 @@ public final class KeyQueue {
   }
 
   /**
-   * Waits until a call owns a name, and answers it. A call that ends in any other way removes its
-   * key where that is safe.
+   * Waits until the call owns the name, and then responds. A call that ends in any other way
+   * removes its key, if that is safe.
    *
-   * @param answer makes the reply
+   * @param answer builds the response
    */
   public void enter(
       CallContext call, Claim claim, ReplyStream replies, Function<Ownership, ReplyBuffer> answer) {
     new Candidate(call, claim, replies, answer).enter();
   }
 
-  /** A call from its arrival to its end. */
+  /** One call, from its arrival until it ends. */
   private final class Candidate implements LocalClient.WatchListener {
 
     private final CallContext call;
@@ -142,7 +143,7 @@ public final class KeyQueue {
     private long createRevision;
     private long enteredRevision;
 
-    /** Revision at which this call has written the key; 0 if it must not remove the key. */
+    /** The revision at which this call wrote the key; 0 if it must not remove the key. */
     private long writtenRevision;
 
     private boolean succeeded;
@@ -183,10 +184,10 @@ public final class KeyQueue {
     }
 
     /**
-     * Creates the key, or writes it again if it exists.
+     * Creates the key, or rewrites it if it exists.
      *
-     * @param existing create revision of the key that exists; 0 if there should be none
-     * @param ownedRevision store revision at which that key was found to be the oldest; else 0
+     * @param existing the existing key's create revision; 0 if the key is expected not to exist
+     * @param ownedRevision the store revision at which that key was found to be the oldest, or 0
      */
     private void writeKey(long existing, long ownedRevision) {
       if (replies.isClosed()) {
@@ -225,7 +226,7 @@ public final class KeyQueue {
           .onFailure(this::fail);
     }
 
-    /** Goes on after a write that has found the key other than expected. */
+    /** Retries a write that found the key in an unexpected state. */
     private void writeAgain(TxnResponse response) {
       List<KeyValue> own = found(response, 0);
       if (own.isEmpty()) {
@@ -240,7 +241,8 @@ public final class KeyQueue {
       List<KeyValue> owner = found(response, 0);
       boolean owned;
       writtenRevision = response.getHeader().getRevision();
-      // An owner that asks again gets the revision before its write, since etcd writes nothing.
+      // An owner that retries gets the revision before this write, because etcd writes nothing in
+      // that case.
       enteredRevision = ownedRevision != 0 ? ownedRevision : writtenRevision;
       if (existing == 0) {
         createRevision = writtenRevision;
@@ -258,7 +260,7 @@ public final class KeyQueue {
       }
     }
 
-    /** Reads the state of the queue, and waits for its next change unless the call can end. */
+    /** Reads the queue, and then either completes the call or waits for the next change. */
     private void check() {
       if (replies.isClosed()) {
         return;
@@ -328,7 +330,7 @@ public final class KeyQueue {
       call.loop()
           .execute(
               () -> {
-                // The other watch may have found a change in the same turn.
+                // The other watch may have reported a change in the same event loop iteration.
                 if (!watches.isEmpty()) {
                   closeWatches();
                   check();
@@ -345,7 +347,7 @@ public final class KeyQueue {
       replies.send(
           answer.apply(
               new Ownership(key, leaseId, createRevision, enteredRevision, ownedRevision)));
-      // Sending may have shown that the client is gone.
+      // Sending may have revealed that the client is gone.
       if (!replies.isClosed()) {
         succeeded = true;
         replies.end();
@@ -365,9 +367,9 @@ public final class KeyQueue {
     }
 
     /**
-     * Removes what this call has written. The member does so in its own name: the user may have
-     * lost the permission by now. If the lease was granted for this call it is revoked, which also
-     * stops a write of the key whose outcome is unknown.
+     * Removes what this call has written. The member acts under its own identity, because the user
+     * may have lost permission by now. If the lease was granted for this call, it is revoked, which
+     * also blocks a key write whose outcome is unknown.
      */
     private void remove() {
       Command.Builder command = Command.newBuilder().setByMember(true);
@@ -388,7 +390,7 @@ public final class KeyQueue {
               });
     }
 
-    /** Deletes the key, unless another call has written it after this one. */
+    /** Returns a transaction that deletes the key, unless another call has written it since. */
     private TxnRequest removal() {
       return TxnRequest.newBuilder()
           .addCompare(
@@ -402,7 +404,7 @@ public final class KeyQueue {
           .build();
     }
 
-    /** Runs a transaction only if the queue has an older key than this call's. */
+    /** Wraps a transaction so that it runs only if the queue has a key older than this call's. */
     private TxnRequest unlessOwner(TxnRequest request) {
       Compare.Builder noneIsOlder =
           Compare.newBuilder()
@@ -418,7 +420,7 @@ public final class KeyQueue {
     }
   }
 
-  /** Returns the operation that reads a range without its values. */
+  /** Returns a keys-only range operation. */
   private static RequestOp range(RangeRequest.Builder request) {
     return RequestOp.newBuilder().setRequestRange(request.setKeysOnly(true)).build();
   }

@@ -41,26 +41,26 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets locks, elections and the catalogue's control use the services of this member as a remote
- * client would: with the credentials of their caller, through the same checks, and with messages as
- * replies. etcd builds Lock and Election on its client library in the same way.
+ * Lets locks, elections and the catalog's write operations use this member's services as a remote
+ * client would: with their caller's credentials, through the same checks, and with parsed messages
+ * as responses. etcd builds Lock and Election on its client library in the same way.
  *
- * <p>One for each client loop, and confined to it.
+ * <p>Each client event loop has its own instance, confined to that loop.
  */
 public final class LocalClient {
 
-  /** TTL of a lease that a lock or a campaign gets when its request names none. */
+  /** The TTL of the lease granted to a lock or campaign request that does not specify one. */
   private static final long LEASE_TTL_SECONDS = 60;
 
-  /** How often a call reads its keys while its client gets no further watcher. */
+  /** How often a call polls its keys if its client cannot get another watcher. */
   private static final long POLL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A method of a service that has one reply. */
+  /** A unary service method. */
   public interface Method<Q> {
     Future<ReplyBuffer> call(CallContext context, Q request);
   }
 
-  /** The methods of the services KV and Lease that the client calls. */
+  /** The KV and Lease service methods that the client calls. */
   public record Methods(
       Method<RangeRequest> range,
       Method<TxnRequest> txn,
@@ -74,9 +74,9 @@ public final class LocalClient {
   private final @Nullable WatchHub hub;
 
   /**
-   * Creates the client of a loop, over the services of that loop.
+   * Creates the client for one event loop, using that loop's services.
    *
-   * @param hub that of the loop; null for a client that never watches
+   * @param hub the loop's watch hub; null for a client that never watches
    */
   public LocalClient(
       Consensus consensus, AccessControl access, Methods methods, @Nullable WatchHub hub) {
@@ -91,8 +91,9 @@ public final class LocalClient {
   }
 
   /**
-   * Fails with {@link Code#RESOURCE_EXHAUSTED} instead of parsing a reply of more bytes. No budget
-   * counts a parsed reply, which takes several times its size.
+   * Runs a transaction, but fails with {@link Code#RESOURCE_EXHAUSTED} instead of parsing a
+   * response larger than {@code maxReplyBytes}. A parsed response takes several times its encoded
+   * size, and no memory account covers it.
    */
   public Future<TxnResponse> txn(CallContext context, TxnRequest request, int maxReplyBytes) {
     return methods
@@ -121,19 +122,19 @@ public final class LocalClient {
   }
 
   /**
-   * Returns the lease that a request names. For 0 it grants a new one, which, as in etcd, lives for
-   * 60 s unless the client renews it.
+   * Returns {@code leaseId}, or grants a new lease if it is 0. As in etcd, the new lease expires
+   * after 60 s unless the client renews it.
    */
   public Future<Long> lease(CallContext context, long leaseId) {
     return leaseId == 0 ? grant(context, LEASE_TTL_SECONDS) : Future.succeededFuture(leaseId);
   }
 
-  /** Returns the id of a new lease. */
+  /** Grants a lease and returns its ID. */
   public Future<Long> grant(CallContext context, long ttlSeconds) {
     return grant(context, 0, ttlSeconds);
   }
 
-  /** Grants a lease with an id, and returns that; for 0 the member chooses one. */
+  /** Grants a lease with the given ID, and returns the ID. If it is 0, the member chooses one. */
   public Future<Long> grant(CallContext context, long leaseId, long ttlSeconds) {
     return methods
         .grant
@@ -141,7 +142,7 @@ public final class LocalClient {
         .map(reply -> parse(reply, LeaseGrantResponse.parser()).getID());
   }
 
-  /** Revokes a lease unless it has keys in this member's state. */
+  /** Revokes a lease, unless keys are attached to it in this member's state. */
   public Future<Void> revokeIfEmpty(CallContext context, long leaseId) {
     return methods.revokeIfEmpty.apply(context, leaseId);
   }
@@ -161,9 +162,9 @@ public final class LocalClient {
   }
 
   /**
-   * Returns an error as etcd's Lock and Election services report it: without its code, because it
-   * has passed through the client library. Only what the caller causes itself, its deadline and its
-   * cancellation, keeps the code.
+   * Converts an error to the form that etcd's Lock and Election services report: without its status
+   * code, because it has passed through the client library. Only the caller's own deadline and
+   * cancellation keep their codes.
    */
   public static Throwable withoutCode(Throwable cause) {
     if (!(cause instanceof EtcdException refused)) {
@@ -176,29 +177,29 @@ public final class LocalClient {
   }
 
   /**
-   * Returns whether a request of a {@link Session} has failed for a reason that passes, such as the
-   * loss of the leader. A call that waits anyway repeats it then.
+   * Returns whether a {@link Session} request failed with a transient error, such as a lost leader.
+   * A call that is waiting anyway retries it.
    */
   public static boolean isTemporary(Throwable cause) {
     if (cause instanceof EngineException fault) {
-      // The member has installed a snapshot, and closed the engine that was being read.
+      // The member installed a Raft snapshot, and closed the engine that was being read.
       return fault.kind() == EngineException.Kind.CLOSED;
     }
     if (!(cause instanceof EtcdException refused) || refused.error() == EtcdError.STOPPED) {
       return false;
     }
     return switch (refused.error().code()) {
-      // The session sets no deadline, so only the server's own timeouts end its requests. A read is
-      // out of range when a compaction has overtaken it.
+      // The session sets no deadline, so DEADLINE_EXCEEDED comes only from the server's own
+      // timeouts. OUT_OF_RANGE means that a compaction overtook the read.
       case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, OUT_OF_RANGE -> true;
       default -> refused.error() == EtcdError.TOO_MANY_REQUESTS;
     };
   }
 
   /**
-   * Opens the session of a call that may last for hours.
+   * Opens a session for a call that may last for hours.
    *
-   * @param keys the call reads them; fails if its user may not
+   * @param keys the keys that the call reads; the future fails if its user may not read them
    */
   public Future<Session> open(CallContext call, KeyRange keys) {
     return access
@@ -207,8 +208,9 @@ public final class LocalClient {
   }
 
   /**
-   * The requests of one call that may last for hours, longer than a token. The token is therefore
-   * checked only when the call begins. What its user may do is checked at every request.
+   * The requests of one call that may last for hours, and so outlive its token. The token is
+   * therefore verified only when the call begins, but the user's permissions are checked on every
+   * request.
    */
   public final class Session {
 
@@ -223,9 +225,9 @@ public final class LocalClient {
     }
 
     /**
-     * Returns the context of the next request. It has no deadline, because the outcome of a write
-     * that has left this member matters even if the client has given up by then: a key may have to
-     * be removed again.
+     * Returns the context for the next request. It has no deadline, because the outcome of a write
+     * that has left this member matters even after the client gives up: a key may have to be
+     * removed again.
      */
     public CallContext context() {
       Credentials credentials =
@@ -234,13 +236,14 @@ public final class LocalClient {
     }
 
     private Caller callerNow() {
-      // A call that began while authentication was off has no user, but may have a certificate.
+      // A call that began while authentication was disabled has no user, but may have a
+      // certificate.
       String certified = call.credentials().certificateName();
       String user = caller.user().isEmpty() && certified != null ? certified : caller.user();
       return Caller.timeless(user);
     }
 
-    /** Returns whether the user may still read the keys of the session. */
+    /** Returns whether the user may still read the session's keys. */
     public boolean mayRead() {
       return Authorizer.check(consensus.view().auth(), callerNow(), Access.reading(keys)) == null;
     }
@@ -248,7 +251,7 @@ public final class LocalClient {
     /**
      * Watches keys that the session may read.
      *
-     * @param fromRevision the first revision of interest, above 0
+     * @param fromRevision the first revision to report; must be positive
      */
     public Watch watch(KeyRange watched, long fromRevision, WatchListener listener) {
       return new Watch(
@@ -257,12 +260,13 @@ public final class LocalClient {
   }
 
   /**
-   * Receives what a {@link Watch} finds. The hub calls it in the middle of its work. The listener
-   * may close the watch at once, but must leave all other requests to a later turn of the loop.
+   * Receives the events of a {@link Watch}. The hub calls it while dispatching events, so the
+   * listener may close the watch immediately, but must defer all other requests to a later event
+   * loop iteration.
    */
   public interface WatchListener {
 
-    /** Returns whether events must wait until {@link Watch#drained}. */
+    /** Returns whether event delivery must pause until {@link Watch#drained}. */
     default boolean full() {
       return false;
     }
@@ -270,20 +274,20 @@ public final class LocalClient {
     /**
      * Handles events, in order.
      *
-     * @param revision store revision of the response
+     * @param revision the response's store revision
      */
     void onEvents(long revision, List<Event> events);
 
     /**
-     * Called when the watch has ended by itself.
+     * Called when the watch ends without being closed.
      *
-     * @param refusal why it cannot be served; empty if the listener should read again, because
-     *     compaction has removed the next events or the client has got no watcher
+     * @param refusal why the watch cannot be served. Empty if the listener should read again,
+     *     because the next events were compacted or the client could not get a watcher
      */
     void onEnd(String refusal);
   }
 
-  /** A watch of this member's own. The caller closes it. */
+  /** A watch inside this member. The caller must close it. */
   public static final class Watch implements WatchStream {
 
     private final WatchListener listener;
@@ -294,14 +298,17 @@ public final class LocalClient {
         WatchHub hub, CallContext call, KeyRange keys, long fromRevision, WatchListener listener) {
       this.listener = listener;
       this.session = hub.open(this);
-      // With fragments, so that a large revision is never in memory as a whole.
+      // Use fragments, so that a large revision is never entirely in memory.
       WatchSpec spec = new WatchSpec(0, keys, fromRevision, false, false, false, false, true);
       if (!session.tryCreate(spec, call.holder())) {
         call.loop().timer(POLL_NS, this::poll);
       }
     }
 
-    /** A call that gets no watcher must not lose its place in a queue, so it reads again. */
+    /**
+     * Makes the listener read again. A call that cannot get a watcher must not lose its place in a
+     * queue.
+     */
     private void poll() {
       if (!closed) {
         close();
@@ -328,12 +335,12 @@ public final class LocalClient {
       }
     }
 
-    /** Continues after the listener was {@link WatchListener#full}. */
+    /** Resumes delivery after the listener was {@link WatchListener#full}. */
     public void drained() {
       session.drained();
     }
 
-    /** Ends the watch. Further calls have no effect. */
+    /** Closes the watch. Further calls have no effect. */
     public void close() {
       closed = true;
       session.close();
