@@ -23,13 +23,13 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * The third stage of a start: the {@link ReplicaTasks}, and beside them on the event loop of {@link
- * LeaseVerticle} those that only a real member has.
+ * The third startup stage: the {@link ReplicaTasks}, plus the tasks that a simulated member doesn't
+ * have. All run on the {@link LeaseVerticle}'s event loop.
  *
  * <pre>
- *   always          {@link ClusterReporter}   logs which member leads, and changes of members
- *                   {@link ClientShares}      follows the memory that clients may use
- *   while serving   {@link MembershipDangers} warns of missing voters and lasting learners
+ *   always          {@link ClusterReporter}   logs leader and membership changes
+ *                   {@link ClientShares}      tracks the memory available to clients
+ *   while serving   {@link MembershipDangers} warns of missing voters and lingering learners
  * </pre>
  */
 final class BackgroundTasks implements LeaseVerticle.Tasks {
@@ -44,16 +44,16 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
   private final Periodic memoryChecks;
 
   /**
-   * Returns a verticle that builds the tasks when it is deployed. Blocks.
+   * Returns a verticle that creates the tasks when it is deployed. Blocks.
    *
-   * @param failedCalls number of client calls that have failed because of the server
+   * @param failedCalls the number of client calls that have failed with a server error
    */
   static LeaseVerticle<BackgroundTasks> verticle(
       MemberCore core, CatalogueReader catalogue, LongSupplier failedCalls) {
     DataDirectory directory = core.opened.storage.directory();
     SampleFile samples =
         new SampleFile(directory.revisionSamples(), directory::replace, core.opened.readers);
-    List<Dependents.Format> dialects = Dialect.formats(); // it reads the class path
+    List<Dependents.Format> dialects = Dialect.formats(); // scans the class path
     return new LeaseVerticle<>(
         core.opened.fatal,
         loop -> {
@@ -85,7 +85,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     ofReplica.start();
   }
 
-  /** Starts the remaining tasks, once the member has its place in the cluster. Any thread. */
+  /** Starts the remaining tasks once the member has joined the cluster. Thread-safe. */
   void serve() {
     ofReplica.serve();
     reporter.serving();
@@ -109,7 +109,10 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     opened.shares.check(nowNs);
   }
 
-  /** A dialect turns the guard on for its grace after outages, which holds no other lease. */
+  /**
+   * A compatibility API also enables the expiry guard, for its grace period after outages. That
+   * doesn't defer the expiry of any other lease.
+   */
   private void enableGuard(CatalogueReader catalogue, List<Dependents.Format> dialects) {
     NodeConfig config = opened.config;
     List<GuardedPrefix> prefixes = config.limits().guardedPrefixes();

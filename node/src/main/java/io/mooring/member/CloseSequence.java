@@ -5,8 +5,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes several things in order, and goes on when one of them fails. Anything left open would hold
- * files, ports and threads until the process ends. One thread.
+ * Closes several resources in order, continuing if one fails. Anything left open would leak files,
+ * ports and threads until the process exits. Not thread-safe.
  */
 final class CloseSequence {
 
@@ -15,9 +15,9 @@ final class CloseSequence {
   private @Nullable RuntimeException failure;
 
   /**
-   * Runs one step; logs and remembers its failure.
+   * Runs one step, and logs and records any failure.
    *
-   * @param action what the step does, for the log
+   * @param action describes the step in the log message
    */
   CloseSequence then(String action, Runnable step) {
     try {
@@ -34,7 +34,7 @@ final class CloseSequence {
   }
 
   /**
-   * Reports the result of all steps.
+   * Finishes the sequence, throwing if any step failed.
    *
    * @throws RuntimeException the first failure, with the others as suppressed exceptions
    */

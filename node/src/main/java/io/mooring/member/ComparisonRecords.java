@@ -11,7 +11,9 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps in the data directory what the comparison of states must remember across a restart. */
+/**
+ * Persists the results of state hash comparisons in the data directory, so they survive restarts.
+ */
 final class ComparisonRecords implements StateComparison.Store {
 
   private static final Logger LOG = LoggerFactory.getLogger(ComparisonRecords.class);
@@ -21,15 +23,15 @@ final class ComparisonRecords implements StateComparison.Store {
   private final DataDirectory directory;
   private final Loops loops;
 
-  /** The newest one, which may not be on the disk yet. */
+  /** The latest value, which may not be on disk yet. */
   private volatile Dispute dispute;
 
-  // Confined to the thread for files.
+  // Confined to the log-files thread.
   private final LogThrottle failures = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
   private Dispute recordedDispute;
   private Loop.Timer retry = () -> {};
 
-  /** Reads the records. Blocks. */
+  /** Reads the persisted state. Blocks. */
   ComparisonRecords(DataDirectory directory, Loops loops) {
     this.directory = directory;
     this.loops = loops;

@@ -12,7 +12,7 @@ import io.mooring.replica.ReplicaConfig;
 import java.security.SecureRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Converts the settings of a member to those of its replica and its Raft driver. */
+/** Derives the replica and Raft driver settings from a member's configuration. */
 final class ConsensusSettings {
 
   private ConsensusSettings() {}
@@ -41,7 +41,7 @@ final class ConsensusSettings {
   }
 
   /**
-   * Returns the settings of the driver. As in etcd, a tick is one heartbeat interval, and an
+   * Returns the Raft driver's settings. As in etcd, a tick is one heartbeat interval, and the
    * election timeout is rounded down to whole ticks.
    */
   static DriverConfig of(NodeConfig config, Resources resources, long memberId) {
@@ -62,7 +62,7 @@ final class ConsensusSettings {
         .withMaxHeldLogBytes(config.limits().maxHeldLogBytes());
   }
 
-  /** Returns the size of the largest entry that a client of this member can cause. */
+  /** Returns the size of the largest entry that a client request to this member can produce. */
   private static int maxEntryBytes(NodeConfig config) {
     return config.limits().maxRequestBytes() + Limits.MESSAGE_OVERHEAD_BYTES;
   }

@@ -1,13 +1,13 @@
 /**
- * A member as a whole: its threads, the assembly of its parts, its start and its stop.
+ * Assembles a complete member: its threads, its components, and its startup and shutdown.
  *
- * <p>{@link io.mooring.member.MemberStart} leads through the stages of a start, around those of the
- * package {@link io.mooring.replica}, to a {@link io.mooring.member.RunningMember}. {@link
- * io.mooring.member.EmbeddedMember} adds what one needs inside another program: free ports, a
- * temporary directory, and threads for the start and the stop.
+ * <p>Start with {@link io.mooring.member.MemberStart}, which runs the startup stages, each wrapping
+ * a stage from {@link io.mooring.replica}, and produces a {@link io.mooring.member.RunningMember}.
+ * {@link io.mooring.member.EmbeddedMember} adds what a member needs inside an application: free
+ * ports, a temporary directory, and threads for startup and shutdown.
  *
- * <p>This package connects all the packages below it, on the thread that starts and stops the
- * member, which may block. Requests of clients never pass through it.
+ * <p>This package wires together all the packages below it. It does so on the thread that starts
+ * and stops the member, which may block. Client requests never pass through it.
  *
  * <p>Internal: not a supported API.
  */

@@ -3,8 +3,8 @@ package io.mooring.peer;
 import java.util.Random;
 
 /**
- * Exponential backoff with jitter. Each delay is twice the one before, and half of it is random:
- * members that lost their connections at the same moment then reconnect at different ones.
+ * Exponential backoff with jitter. The delay doubles with each attempt, and half of it is random,
+ * so that members that were disconnected at the same time don't all reconnect together.
  */
 final class Backoff {
 
@@ -20,18 +20,14 @@ final class Backoff {
     this.nextNs = minNs;
   }
 
-  /**
-   * Returns the delay before the next attempt, and doubles the one after it.
-   *
-   * @return nanoseconds
-   */
+  /** Returns the delay before the next attempt, in nanoseconds, and doubles the following one. */
   long nextDelayNs() {
     long base = nextNs;
     nextNs = Math.min(maxNs, 2 * base);
     return base / 2 + (long) (random.nextDouble() * (base - base / 2));
   }
 
-  /** Starts again with the shortest delay, after an attempt has succeeded. */
+  /** Returns to the minimum delay, after a successful attempt. */
   void reset() {
     nextNs = minNs;
   }

@@ -4,21 +4,22 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The chunks of a snapshot that the receiver has not acknowledged yet. After a broken connection
- * the sender repeats them and goes on, so a transfer of hours loses a few megabytes.
+ * The chunks of a Raft snapshot that the receiver has not yet acknowledged. If the connection
+ * breaks, the sender resends them and continues, so a transfer that takes hours loses only a few
+ * megabytes of progress.
  *
  * <pre>
  *   acknowledged, dropped | sent | unsent | not read yet
  *                           ^ first chunk of the next stream
  * </pre>
  *
- * <p>Confined to the peer loop.
+ * <p>Confined to the peer event loop.
  */
 public final class ChunkWindow {
 
   static final int MAX_CHUNKS = 64;
 
-  /** The last chunk may exceed it. */
+  /** A soft limit: the most recently added chunk may exceed it. */
   static final long MAX_BYTES = 4L << 20;
 
   private final ArrayDeque<byte[]> sent = new ArrayDeque<>();
@@ -42,7 +43,7 @@ public final class ChunkWindow {
     return chunk;
   }
 
-  /** Drops the chunks that the receiver has loaded, counted from the start of the snapshot. */
+  /** Drops the chunks that the receiver has loaded. The count is from the start of the snapshot. */
   public void acknowledge(long loadedChunks) {
     resumable = true;
     while (firstChunk < loadedChunks && !sent.isEmpty()) {
@@ -52,9 +53,9 @@ public final class ChunkWindow {
   }
 
   /**
-   * Prepares a new stream, which repeats all chunks in the window.
+   * Prepares for a new stream, which resends every chunk in the window.
    *
-   * @return the number of its first chunk
+   * @return the number of the stream's first chunk
    */
   public long rewind() {
     while (!sent.isEmpty()) {
@@ -63,12 +64,14 @@ public final class ChunkWindow {
     return firstChunk;
   }
 
-  /** Whether the receiver has acknowledged a chunk, and so can continue on another stream. */
+  /**
+   * Whether the receiver has acknowledged any chunk, in which case it can resume on a new stream.
+   */
   public boolean isResumable() {
     return resumable;
   }
 
-  /** Whether the sender must wait for an acknowledgement before it reads another chunk. */
+  /** Whether the sender must wait for an acknowledgment before reading another chunk. */
   boolean isFull() {
     return bytes >= MAX_BYTES || sent.size() + unsent.size() >= MAX_CHUNKS;
   }

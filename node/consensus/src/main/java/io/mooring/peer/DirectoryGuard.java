@@ -8,58 +8,58 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Ties each member id to one data directory (R30). A member that returns with an empty directory
- * has forgotten its votes and entries, and several of them would begin a second history under the
- * ids of the first.
+ * Binds each member ID to one data directory (R30). A member that comes back with an empty
+ * directory has lost its votes and entries, and several such members would start a second history
+ * under the original member IDs.
  *
- * <p>Each directory has a random id. Once a member has applied an entry of a leader, it has
- * <em>served</em>, and its member id belongs to that directory for ever. Members tell each other
- * all such pairs that they know, so a member also knows those that it has never met. Two members
- * that disagree about any pair exchange no messages:
+ * <p>Each directory has a random ID. Once a member has applied an entry from a leader, it has
+ * <em>served</em>, and its member ID is permanently bound to that directory. Members exchange all
+ * the bindings that they know, so they also learn about members that they have never connected to.
+ * Two members that disagree about any binding exchange no messages:
  *
  * <pre>
- *   this member                                              it
- *   has not served, and its id belongs to another directory  stops: it has lost its data
- *   disagrees with a majority of voters, which have served   stops: they have another history
- *   otherwise                                                refuses the other, and goes on
+ *   if this member                                             then it
+ *   has not served, and its ID is bound to another directory   stops: it has lost its data
+ *   disagrees with a majority of voters that have served       stops: their history differs
+ *   otherwise                                                  rejects the peer and continues
  * </pre>
  *
- * <p>The guard has no thread, file or clock. Confined to the raft loop, except where a method says
- * otherwise.
+ * <p>The guard uses no threads, files or clocks. Confined to the Raft event loop unless a method
+ * says otherwise.
  */
 public final class DirectoryGuard {
 
-  /** The result of {@link #conflict} when there is none. */
+  /** Returned by {@link #conflict} if there is no conflict. */
   public static final long NO_CONFLICT = 0;
 
-  /** Far above the members that a cluster has in its life; bounds what a faulty one can send. */
+  /** Bounds what a faulty peer can send. Far more members than a cluster has in its lifetime. */
   private static final int MAX_PAIRS = 4_096;
 
-  /** Receives the conclusions of a guard, on the raft loop. Never blocks. */
+  /** Receives the guard's findings on the Raft event loop. Must not block. */
   public interface Listener {
 
-    /** Reports new knowledge, which must be stored for the next start. */
+    /** Called when new bindings are learned. They must be persisted for the next startup. */
     void changed(DirectoryIds ids);
 
-    /** Reports that, according to another member, this one has served with another directory. */
+    /** Called when a peer reports that this member has served with a different data directory. */
     void dataLost(long witnessId);
 
-    /** Reports that a majority of the voters has another history than this member. */
+    /** Called when a majority of the voters have a different history from this member. */
     void otherHistory(List<Long> voterIds);
   }
 
   private final long memberId;
   private final Listener listener;
 
-  /** Members that have served, and whose last greeting was refused. */
+  /** Members that have served and whose last greeting was rejected. */
   private final Set<Long> foreign = new HashSet<>();
 
   private volatile DirectoryIds ids;
 
   /**
-   * Creates the guard of a member.
+   * Creates a member's guard.
    *
-   * @param stored what the listener was told last; at first only the id of the own directory
+   * @param stored the IDs last passed to the listener; initially just this member's directory ID
    */
   public DirectoryGuard(long memberId, DirectoryIds stored, Listener listener) {
     this.memberId = memberId;
@@ -67,12 +67,12 @@ public final class DirectoryGuard {
     this.listener = listener;
   }
 
-  /** What this member shows to the others. Any thread. */
+  /** Returns the directory IDs that this member sends to its peers. Thread-safe. */
   public DirectoryIds ids() {
     return ids;
   }
 
-  /** Records that this member has applied an entry of a leader. */
+  /** Records that this member has applied an entry from a leader. */
   public void served() {
     if (ids.getOwn() != 0) {
       learn(Map.of(memberId, ids.getOwn()));
@@ -80,9 +80,9 @@ public final class DirectoryGuard {
   }
 
   /**
-   * Compares what another member shows with what this one knows. Any thread.
+   * Compares a peer's directory IDs with this member's. Thread-safe.
    *
-   * @return a member for which the two know different directories, or {@link #NO_CONFLICT}
+   * @return a member that the two bind to different directories, or {@link #NO_CONFLICT}
    */
   public long conflict(long otherId, DirectoryIds shown) {
     DirectoryIds known = ids;
@@ -101,10 +101,11 @@ public final class DirectoryGuard {
   }
 
   /**
-   * Learns from what another member of this cluster shows, or concludes from a conflict with it.
+   * Merges the directory IDs of a peer in this cluster, or handles a conflict with them as
+   * described in the class comment.
    *
-   * @param voters the voters according to this member
-   * @return as {@link #conflict}
+   * @param voters the voters in this member's configuration
+   * @return the same as {@link #conflict}
    */
   public long meet(long otherId, DirectoryIds shown, Collection<Long> voters) {
     long disputed = conflict(otherId, shown);
@@ -138,7 +139,7 @@ public final class DirectoryGuard {
     }
   }
 
-  /** An id of 0 is unknown, and differs from none. */
+  /** An ID of 0 means unknown, and never counts as different. */
   private static boolean differ(long some, long other) {
     return some != 0 && other != 0 && some != other;
   }

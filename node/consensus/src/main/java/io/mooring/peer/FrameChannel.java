@@ -29,32 +29,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One end of a connection for Raft messages. The connection begins as an HTTP/1.1 request to a peer
- * URL, which is upgraded. From then on it carries frames in both directions:
+ * One end of a connection that carries Raft messages. The connection starts as an HTTP/1.1 upgrade
+ * request to a peer URL, and then carries frames in both directions:
  *
  * <pre>
  *   | length 4, big-endian | a PeerFrame of peer.proto |
  * </pre>
  *
- * <p>The upgrade frees the connection from the event loop of its listener, so it can move to that
- * of Raft. A write crosses between network and Raft several times, and no crossing has to wake
- * another thread. Everything else that arrives at a peer URL stays away from Raft's thread:
- * handshakes, snapshots and gRPC calls.
+ * <p>The upgrade detaches the connection from its listener's event loop, so that it can move to the
+ * Raft event loop. A write passes between the network and Raft several times, and none of those
+ * steps has to wake another thread. All other traffic on a peer URL (handshakes, Raft snapshots and
+ * gRPC calls) stays off the Raft thread.
  *
- * <p>Confined to the raft loop once it is open.
+ * <p>Confined to the Raft event loop once open.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 final class FrameChannel {
 
   private static final Logger LOG = LoggerFactory.getLogger(FrameChannel.class);
 
-  /** Path of the request. */
+  /** Path of the upgrade request. */
   static final String PATH = "/mooring/raft";
 
-  /** Path of the request of a {@link ReverseOffer}. */
+  /** Path of the upgrade request that a {@link ReverseOffer} sends. */
   static final String REVERSE_PATH = PATH + "/reverse";
 
-  /** Value of the header {@code Upgrade} in request and response. */
+  /** Value of the {@code Upgrade} header in both the request and the response. */
   static final String PROTOCOL = "mooring-raft";
 
   private static final WriteBufferWaterMark WRITE_QUEUE_BYTES =
@@ -67,13 +67,13 @@ final class FrameChannel {
 
     void received(PeerFrame frame);
 
-    /** Reports a frame that is too long or cannot be parsed. No frame follows. */
+    /** Called for a frame that is too long or cannot be parsed. No further frames are delivered. */
     void unreadable();
 
-    /** Reports that the connection has broken, or that the other end has closed it. */
+    /** Called when the connection breaks or the peer closes it. */
     void closed(Throwable cause);
 
-    /** Reports that the channel is no longer full. */
+    /** Called when the channel becomes writable again. */
     default void drained() {}
   }
 
@@ -81,7 +81,7 @@ final class FrameChannel {
   private final VertxLoop loop;
   private final int maxFrameBytes;
 
-  /** Null before {@link #open}, and once nothing is reported any more. */
+  /** Null before {@link #open} and after closing. */
   private @Nullable Listener listener;
 
   private boolean opened;
@@ -95,17 +95,17 @@ final class FrameChannel {
   }
 
   /**
-   * Takes a connection that has just been upgraded away from Vert.x. Called on its event loop.
-   * Closing its server or client still closes it.
+   * Takes over a newly upgraded connection from Vert.x. Must be called on the connection's event
+   * loop. Closing the Vert.x server or client still closes the connection.
    *
-   * @param loop the raft loop, on which the future completes
-   * @return a channel that reports nothing before {@link #open}
+   * @param loop the Raft event loop, on which the future completes
+   * @return a channel that delivers no events until {@link #open} is called
    */
   static Future<FrameChannel> takeOver(Channel channel, VertxLoop loop, int maxFrameBytes) {
     channel.config().setAutoRead(false).setWriteBufferWaterMark(WRITE_QUEUE_BYTES);
     FrameChannel frames = new FrameChannel(channel, loop, maxFrameBytes);
     Promise<FrameChannel> moved = loop.promise();
-    // The handlers of Vert.x have not returned from the request or response yet.
+    // Deferred, because the Vert.x handlers are still processing the request or response.
     channel.eventLoop().execute(() -> frames.replaceHandlersAndMove(moved));
     return moved.future();
   }
@@ -123,7 +123,7 @@ final class FrameChannel {
     } else {
       pipeline.addAfter(tls.name(), null, decoder);
     }
-    // Vert.x takes the connection for closed, and frees its timers and its place in a pool.
+    // Make Vert.x treat the connection as closed, so that it releases its timers and pool slot.
     pipeline.context(decoder).fireChannelInactive();
     while (pipeline.last() != decoder) {
       pipeline.removeLast();
@@ -141,7 +141,7 @@ final class FrameChannel {
                 target.register(channel).addListener(done -> moved.complete(this, done.cause())));
   }
 
-  /** Begins to read, or passes an open channel on to another listener. */
+  /** Starts reading, or replaces the listener if the channel is already open. */
   void open(Listener newListener) {
     listener = newListener;
     if (opened) {
@@ -151,25 +151,25 @@ final class FrameChannel {
     if (channel.isActive()) {
       channel.config().setAutoRead(true);
       ChannelHandlerContext tls = channel.pipeline().context(SslHandler.class);
-      // The decoder may have bytes already, although it has not asked for any.
+      // The decoder may already have buffered bytes, even though it never requested a read.
       (tls == null ? channel.pipeline() : tls).fireChannelRead(Unpooled.EMPTY_BUFFER);
     } else {
       broken(new PeerUnavailableException(CLOSED));
     }
   }
 
-  /** Returns the result of the TLS handshake; null for a connection without TLS. */
+  /** Returns the TLS session, or null for a plaintext connection. */
   @Nullable SSLSession tlsSession() {
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     return tls == null ? null : tls.engine().getSession();
   }
 
-  /** Whether so much waits for the network that a writer should wait for the channel to drain. */
+  /** Whether the write queue is full, in which case a writer should wait for it to drain. */
   boolean isFull() {
     return !channel.isWritable();
   }
 
-  /** Sends a frame. A failure is reported as the end of the connection. */
+  /** Sends a frame. A failure is reported through {@link Listener#closed}. */
   void write(PeerFrame frame) {
     int length = frame.getSerializedSize();
     byte[] bytes = new byte[Integer.BYTES + length];
@@ -182,7 +182,7 @@ final class FrameChannel {
     channel.writeAndFlush(Unpooled.wrappedBuffer(bytes), channel.voidPromise());
   }
 
-  /** Returns whether bytes have arrived since the last call, even a part of a frame. */
+  /** Returns whether any bytes, even a partial frame, have arrived since the last call. */
   boolean takeBytesArrived() {
     boolean arrived = bytesArrived;
     bytesArrived = false;
@@ -190,15 +190,16 @@ final class FrameChannel {
   }
 
   /**
-   * Leaves the other end some time to read the last frames; the listener gets no further event.
-   * Closing at once with unread bytes would reset the connection, and might destroy those frames.
+   * Closes the connection after giving the peer time to read the last frames. The listener receives
+   * no further events. Closing immediately with unread input would reset the connection, which
+   * could discard those frames.
    */
   void closeAfter(long lingerNs) {
     listener = null;
     loop.timer(lingerNs, this::close);
   }
 
-  /** Closes the connection; the listener gets no further event. */
+  /** Closes the connection. The listener receives no further events. */
   void close() {
     listener = null;
     channel.close();
@@ -213,7 +214,7 @@ final class FrameChannel {
   }
 
   private static @Nullable PeerFrame parse(byte[] bytes) {
-    // MessageCodec copies the data of each entry, so the frame need not.
+    // MessageCodec copies each entry's data, so the frame can alias the buffer.
     CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
     in.enableAliasing(true);
     try {
@@ -257,7 +258,7 @@ final class FrameChannel {
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext context) {
       if (listener != null && channel.isWritable()) {
-        loop.execute(this::drained); // not in the midst of a write
+        loop.execute(this::drained); // deferred, because a write may be in progress
       }
     }
 

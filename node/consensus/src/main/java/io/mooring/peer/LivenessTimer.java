@@ -1,9 +1,10 @@
 package io.mooring.peer;
 
 /**
- * Detects that another member has stopped responding. The timer counts intervals of this member's
- * loop and reads no clock: after a long pause of this process, the responses of the others still
- * wait in the sockets, and a clock would expire before the loop reads them. Confined to its loop.
+ * Detects that a peer has become unresponsive. The timer counts ticks of this member's event loop
+ * instead of reading a clock. After a long process pause, the peers' responses are still waiting in
+ * the sockets, and a clock-based timeout would expire before the event loop reads them. Confined to
+ * one event loop.
  */
 final class LivenessTimer {
 
@@ -13,14 +14,14 @@ final class LivenessTimer {
   /**
    * Starts the timer.
    *
-   * @param timeoutNs silence after which it expires
-   * @param intervalNs time between two calls of {@link #tick}
+   * @param timeoutNs how long the timer runs without a reset before it expires
+   * @param intervalNs the interval between calls to {@link #tick}
    */
   LivenessTimer(long timeoutNs, long intervalNs) {
     this.maxIntervals = Math.max(1, timeoutNs / intervalNs);
   }
 
-  /** Starts again, because something has arrived from the other member. */
+  /** Restarts the timer. Called when something arrives from the peer. */
   void reset() {
     missedIntervals = 0;
   }
@@ -31,7 +32,7 @@ final class LivenessTimer {
   }
 
   /**
-   * Counts one interval; to be called once in each.
+   * Counts one interval. Must be called once per interval.
    *
    * @return whether the timer has expired
    */

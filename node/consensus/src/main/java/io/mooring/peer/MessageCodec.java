@@ -18,9 +18,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts Raft messages to protobuf and back. Encoding wraps the data of entries without copying
- * it, because entries never change. A decoded message may still violate Raft's rules; {@link
- * Message#isWellFormed} checks them.
+ * Converts Raft messages to and from protobuf. Encoding wraps entry data without copying it,
+ * because entries are immutable. A decoded message may still violate Raft's rules, which {@link
+ * Message#isWellFormed} checks.
  */
 public final class MessageCodec {
 
@@ -97,7 +97,7 @@ public final class MessageCodec {
   /**
    * Decodes a message.
    *
-   * @return null when its kind is unknown to this version, or its content cannot be valid
+   * @return null if this version doesn't know the message type, or the content is invalid
    */
   public static @Nullable Message decode(PeerMessage in) {
     if (in.getRaftGroup() != 0) {

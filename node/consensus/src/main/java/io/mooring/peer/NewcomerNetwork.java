@@ -29,29 +29,29 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network of a member that has no place in a cluster yet, and so no {@link PeerNetwork}. It
- * calls peer URLs, and answers on its own. Running members and {@code mooring init} also use it to
- * call such a member. Confined to one event loop.
+ * The peer transport of a member that has not yet joined a cluster and therefore has no {@link
+ * PeerNetwork}. It calls other peer URLs and serves requests on its own. Running members and {@code
+ * mooring init} also use it to call such a member. Confined to one event loop.
  */
 public final class NewcomerNetwork {
 
-  /** Far above the description of the largest cluster, and above any greeting. */
+  /** Far larger than any cluster description or greeting. */
   private static final int MAX_MESSAGE_BYTES = 1 << 20;
 
-  /** Answers the requests that reach a member without data. Called on the loop. */
+  /** Handles the requests sent to a member that has no data. Called on the event loop. */
   public interface Requests {
 
     /** Describes this member. */
     Future<ClusterDescription> describe(DescribeCluster request);
 
     /**
-     * Answers {@code mooring init}.
+     * Handles {@code mooring init}.
      *
-     * @param certified whether the caller has shown a peer certificate
+     * @param certified whether the caller presented a peer certificate
      */
     Future<InitAnswer> init(InitRequest request, boolean certified);
 
-    /** Takes the greeting of a member that tries to send Raft messages to this one. */
+    /** Called with the greeting of a member that is trying to send Raft messages to this one. */
     void greeted(PeerGreeting greeting);
   }
 
@@ -60,9 +60,9 @@ public final class NewcomerNetwork {
   private final PeerClient client;
 
   /**
-   * Creates a network without connections.
+   * Creates the transport without opening any connections.
    *
-   * @param tls for URLs with https
+   * @param tls used for {@code https} URLs
    */
   public NewcomerNetwork(VertxLoop loop, Tls tls, long connectTimeoutNs) {
     this.loop = loop;
@@ -77,16 +77,16 @@ public final class NewcomerNetwork {
             connectTimeoutNs);
   }
 
-  /** Asks a member for a description of its cluster, which is not checked. */
+  /** Asks a member to describe its cluster. The response is not validated. */
   public Future<ClusterDescription> describe(String url, DescribeCluster request, long timeoutNs) {
     return call(url, PeerMethod.DESCRIBE, request, timeoutNs);
   }
 
   /**
-   * Asks all URLs concurrently for a description of their cluster.
+   * Asks all URLs concurrently to describe their cluster.
    *
-   * @param onFailure receives each URL that fails or times out, and the cause
-   * @return the descriptions that arrived in time, unchecked; never fails
+   * @param onFailure receives each URL that fails or times out, with the cause
+   * @return the descriptions that arrived in time, not validated; never fails
    */
   public Future<List<ClusterDescription>> describeAll(
       Collection<String> urls, long timeoutNs, BiConsumer<String, Throwable> onFailure) {
@@ -108,15 +108,12 @@ public final class NewcomerNetwork {
     return call(url, PeerMethod.JOIN, request, timeoutNs);
   }
 
-  /** Tells the first founder to found the cluster. */
+  /** Tells the first initial member to bootstrap the cluster. */
   public Future<InitAnswer> init(String url, InitRequest request, long timeoutNs) {
     return call(url, PeerMethod.INIT, request, timeoutNs);
   }
 
-  /**
-   * Returns the handler of the requests that a {@link PeerEndpoint} {@linkplain PeerEndpoint#serves
-   * serves}.
-   */
+  /** Returns a handler for the requests that {@link PeerEndpoint#serves} matches. */
   public Handler<HttpServerRequest> endpoint(Requests requests) {
     GrpcServer server = PeerGrpc.newServer(loop.context().owner(), MAX_MESSAGE_BYTES);
     PeerGrpc.serve(server, PeerMethod.DESCRIBE, (request, call) -> requests.describe(request));
@@ -134,7 +131,7 @@ public final class NewcomerNetwork {
     };
   }
 
-  /** Closes the connections of its calls. */
+  /** Closes all outgoing connections. */
   public void close() {
     client.close();
   }
@@ -167,7 +164,7 @@ public final class NewcomerNetwork {
     return answer.future().andThen(done -> timeout.cancel());
   }
 
-  /** A listener asks for a certificate only if it has a CA to verify it with. */
+  /** A listener requests a client certificate only if it has a CA to verify it with. */
   private static boolean hasCertificate(@Nullable SSLSession session) {
     try {
       return session != null && session.getPeerCertificates().length > 0;
@@ -195,7 +192,7 @@ public final class NewcomerNetwork {
 
           @Override
           public void closed(Throwable cause) {
-            // The caller connects again.
+            // The peer will reconnect.
           }
         });
   }

@@ -4,7 +4,7 @@ import io.mooring.api.internalpb.PeerBatch;
 import io.mooring.raft.core.Message;
 import java.util.ArrayDeque;
 
-/** Messages that wait for a stream, limited in bytes. Confined to the raft loop. */
+/** A queue of messages waiting for a stream, bounded in bytes. Confined to the Raft event loop. */
 final class Outbox {
 
   private final long maxBytes;
@@ -16,9 +16,9 @@ final class Outbox {
   }
 
   /**
-   * Adds a message. A single message may exceed the limit.
+   * Adds a message. An empty outbox accepts even a message that exceeds the limit.
    *
-   * @return false when the outbox is full
+   * @return false if the outbox is full
    */
   boolean offer(Message message) {
     long size = message.sizeBytes();
@@ -40,9 +40,9 @@ final class Outbox {
   }
 
   /**
-   * Removes the oldest messages, as many as belong in one frame.
+   * Removes as many of the oldest messages as fit in one frame.
    *
-   * @param batchBytes size that the frame keeps to, unless its first message is larger
+   * @param batchBytes the frame size limit, which only the first message may exceed
    */
   PeerBatch poll(long batchBytes) {
     PeerBatch.Builder batch = PeerBatch.newBuilder();

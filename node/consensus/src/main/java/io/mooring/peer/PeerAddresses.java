@@ -10,25 +10,24 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The peer URLs of the cluster's members, according to the replicated member table. Immutable.
+ * The members' peer URLs, taken from the replicated member table. Immutable.
  *
- * @param urls peer URLs by member id, this member included; no list is empty
- * @param removed ids of removed members; an id is never used again
+ * @param urls peer URLs by member ID, including this member; no list is empty
+ * @param removed IDs of removed members, which are never reused
  */
 public record PeerAddresses(Map<Long, List<URI>> urls, Set<Long> removed) {
 
   static final PeerAddresses EMPTY = new PeerAddresses(Map.of(), Set.of());
 
-  /** Copies both collections. */
   public PeerAddresses {
     urls = Map.copyOf(urls);
     removed = Set.copyOf(removed);
   }
 
   /**
-   * Parses URLs of the member table, which may hold any text.
+   * Parses URLs from the member table, which may contain arbitrary text.
    *
-   * @return the URLs to which this member can connect
+   * @return the URLs that this member can connect to
    */
   public static List<URI> reachable(Collection<String> texts) {
     List<URI> urls = new ArrayList<>();
@@ -39,7 +38,7 @@ public record PeerAddresses(Map<Long, List<URI>> urls, Set<Long> removed) {
           urls.add(url);
         }
       } catch (URISyntaxException e) {
-        // Such a URL reaches no member.
+        // Skip it: no member can be reached at a malformed URL.
       }
     }
     return urls;

@@ -17,12 +17,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Single requests to other members. They use connections of their own, so that they never wait
- * behind Raft messages, nor these behind them. Confined to the event loop that asks.
+ * Unary gRPC calls to other members. They use separate connections, so calls and Raft messages
+ * never wait behind each other. Confined to the caller's event loop.
  */
 final class PeerCalls {
 
-  /** Requests in flight; further ones fail at once. */
+  /** Maximum number of in-flight calls. Additional calls fail immediately. */
   private static final int MAX_CALLS = 4_096;
 
   private static final long NANOS_PER_MILLI = TimeUnit.MILLISECONDS.toNanos(1);
@@ -30,7 +30,7 @@ final class PeerCalls {
   private final Loop loop;
   private final PeerClient client;
 
-  /** For members of which a URL has failed: index of the URL to try first. */
+  /** The index of the URL to try first, by member ID. Only set once one of the URLs has failed. */
   private final Map<Long, Integer> firstUrls = new HashMap<>();
 
   private int callCount;
@@ -41,11 +41,11 @@ final class PeerCalls {
   }
 
   /**
-   * Sends a request to a member. The deadline travels with it, so that the member does not work on
-   * a request whose response would come too late.
+   * Sends a request to a member. The request includes the deadline, so that the member doesn't work
+   * on a response that would arrive too late.
    *
-   * @param urls peer URLs of the member; they are tried in turn until one accepts the connection
-   * @return fails when the member cannot be reached or does not respond in time
+   * @param urls the member's peer URLs, tried in turn until one accepts the connection
+   * @return fails if the member cannot be reached or does not respond in time
    */
   <Q extends MessageLite, A extends MessageLite> Future<A> call(
       long memberId,
@@ -85,9 +85,9 @@ final class PeerCalls {
   }
 
   /**
-   * One request in flight, until its promise is complete.
+   * A request that is in flight until its promise completes.
    *
-   * @param greeting in base64, for the metadata; null if the message contains it
+   * @param greeting Base64-encoded for the gRPC metadata; null if the message contains it
    */
   private record Call<Q extends MessageLite, A extends MessageLite>(
       long memberId,
@@ -103,8 +103,8 @@ final class PeerCalls {
   }
 
   /**
-   * Tries the member's URLs in turn, beginning with the one that worked last. Only connecting is
-   * tried again: a request that was sent may have taken effect.
+   * Tries the member's URLs in turn, starting with the one that last worked. Only connection
+   * failures are retried, because a request that was sent may already have taken effect.
    */
   private <Q extends MessageLite, A extends MessageLite> void connect(
       Call<Q, A> call, int urlsLeft) {
@@ -128,18 +128,18 @@ final class PeerCalls {
 
   private <Q extends MessageLite, A extends MessageLite> void send(
       Call<Q, A> call, GrpcClientRequest<Q, A> request) {
-    // Rounded up: 0 would mean no deadline.
+    // Round up, because 0 would mean no deadline.
     long leftMs = (call.deadlineNs - loop.nowNs()) / NANOS_PER_MILLI + 1;
     if (call.isOver() || leftMs <= 0) {
-      // Canceling a call that has sent nothing would never free its stream, of which a connection
-      // has 100. The member refuses an empty request, and does nothing else.
+      // Canceling a call that has sent nothing would leak its stream, and a connection has only
+      // 100. Send an empty request instead, which the peer rejects without side effects.
       request.send(call.method.request());
       return;
     }
     if (call.greeting != null) {
       request.headers().set(PeerGrpc.GREETING, call.greeting);
     }
-    // After a timeout the other member can stop working on the request, too.
+    // Cancel after a timeout, so that the peer can stop working on the request too.
     call.answer.future().onFailure(cause -> request.cancel());
     request
         .timeout(leftMs, TimeUnit.MILLISECONDS)

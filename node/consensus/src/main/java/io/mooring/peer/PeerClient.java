@@ -22,15 +22,17 @@ import java.net.URI;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Connects to other members, with TLS for URLs that say so. Confined to one event loop. */
+/** Connects to other members, using TLS for {@code https} URLs. Confined to one event loop. */
 final class PeerClient {
 
   private static final int SWITCHING_PROTOCOLS = 101;
 
-  /** Half the time after which a listener closes an idle connection, perhaps under a new call. */
+  /**
+   * Half the listener's idle timeout, so that it doesn't close a connection as a new call starts.
+   */
   private static final int IDLE_SECONDS = 60;
 
-  /** A server has answered the request for an upgrade with another status. */
+  /** The server responded to the upgrade request with a status other than 101. */
   private static final class NotUpgradedException extends Exception {
 
     private static final long serialVersionUID = 1;
@@ -49,8 +51,8 @@ final class PeerClient {
   /**
    * Creates a client.
    *
-   * @param tls proves this member to the others, and checks their certificates
-   * @param maxMessageBytes size of the largest message that it accepts
+   * @param tls authenticates this member to its peers and verifies their certificates
+   * @param maxMessageBytes the maximum size of an incoming message
    */
   PeerClient(
       Vertx vertx,
@@ -70,12 +72,12 @@ final class PeerClient {
     this.upgrades = new Connector(vertx, resolver, secure -> options(HttpVersion.HTTP_1_1, secure));
   }
 
-  /** Begins a call at a peer URL. */
+  /** Starts a gRPC call to a peer URL. */
   <I, O> Future<GrpcClientRequest<I, O>> request(URI url, ServiceMethod<O, I> method) {
     return calls.request(url, method).onFailure(cause -> reportMisconfiguration(url, cause));
   }
 
-  /** Makes later calls use a new connection, if that to a URL no longer answers. */
+  /** Closes the connection to a URL if it is unresponsive, so that later calls reconnect. */
   void closeIfSilent(URI url) {
     calls.closeIfSilent(url, connectTimeoutNs);
   }
@@ -107,12 +109,12 @@ final class PeerClient {
         .compose(
             request ->
                 request
-                    .exceptionHandler(cause -> {}) // a failure fails the response, too
+                    .exceptionHandler(cause -> {}) // the response future reports the failure too
                     .idleTimeout(TimeUnit.NANOSECONDS.toMillis(connectTimeoutNs))
                     .connect())
         .compose(
             response -> {
-              response.exceptionHandler(cause -> {}); // its body never ends
+              response.exceptionHandler(cause -> {}); // the response body never completes
               return response.statusCode() == SWITCHING_PROTOCOLS
                   ? Future.succeededFuture(Check.present(NettyChannel.of(connection), "no channel"))
                   : Future.failedFuture(new NotUpgradedException(response.statusCode()));
@@ -131,7 +133,7 @@ final class PeerClient {
     return secure ? tls.secure(options) : options;
   }
 
-  /** These failures do not pass when the member has started, so they are logged at once. */
+  /** Logs these failures immediately, because they won't clear when the peer finishes starting. */
   private void reportMisconfiguration(URI url, Throwable cause) {
     if (TlsFailures.isFault(cause)) {
       warnings.warn("TLS connection to " + url + " failed: " + TlsFailures.reason(cause));

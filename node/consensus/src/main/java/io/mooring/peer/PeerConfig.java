@@ -3,19 +3,19 @@ package io.mooring.peer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits and times of the network between members.
+ * Limits and timeouts of the peer transport.
  *
- * @param maxFrameBytes largest frame that is accepted; above the largest message of Raft
- * @param batchBytes size at which a frame takes no further message; a single message may exceed it
- * @param maxOutboxBytes messages that may wait for the stream to one member; above what Raft keeps
- *     in flight, so that only a stalled stream loses any
- * @param connectTimeoutNs time to connect and to exchange greetings
- * @param pingIntervalNs time between two pings on a stream
- * @param linkTimeoutNs silence after which the sender of a stream reconnects
- * @param minBackoffNs first delay before reconnecting
- * @param maxBackoffNs longest delay before reconnecting
- * @param snapshotStallTimeoutNs time without progress after which the sender of a snapshot gives
- *     up; long, because the receiver writes to its disk
+ * @param maxFrameBytes the maximum size of an incoming frame; larger than any Raft message
+ * @param batchBytes the size limit for batching messages in a frame; a single message may exceed it
+ * @param maxOutboxBytes the maximum size of the messages queued for one member; more than Raft
+ *     keeps in flight, so that only a stalled stream drops any
+ * @param connectTimeoutNs the timeout for connecting and for exchanging greetings
+ * @param pingIntervalNs the interval between pings on a stream
+ * @param linkTimeoutNs how long a stream's sender waits for a response before reconnecting
+ * @param minBackoffNs the initial reconnect delay
+ * @param maxBackoffNs the maximum reconnect delay
+ * @param snapshotStallTimeoutNs how long a Raft snapshot's sender waits for progress before giving
+ *     up; long, because the receiver writes to disk
  */
 public record PeerConfig(
     int maxFrameBytes,
@@ -34,19 +34,19 @@ public record PeerConfig(
   private static final int STREAM_TIMEOUT_FACTOR = 5;
 
   /**
-   * Silence after which the receiver of a stream closes it, and after which both ends of a snapshot
-   * transfer give up. The sender of Raft messages gives up much earlier and reconnects; a stream
-   * that reaches this timeout was left behind by a member that vanished.
+   * The inactivity timeout after which a receiver closes a Raft stream, and either end closes a
+   * snapshot transfer's connection. The sender of a Raft stream reconnects much sooner, so a stream
+   * that reaches this timeout belongs to a member that has disappeared.
    */
   long streamTimeoutNs() {
     return STREAM_TIMEOUT_FACTOR * linkTimeoutNs;
   }
 
   /**
-   * Derives the settings of a member in production.
+   * Returns the production settings.
    *
-   * @param maxEntryBytes largest log entry that a client can cause
-   * @param electionTimeoutNs Raft's election timeout, which the other times follow
+   * @param maxEntryBytes the size of the largest log entry that a client request can produce
+   * @param electionTimeoutNs the Raft election timeout, from which most timeouts are derived
    */
   public static PeerConfig of(int maxEntryBytes, long electionTimeoutNs) {
     return new PeerConfig(

@@ -15,26 +15,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects to one member until a stream is welcomed, and logs why that fails. Each attempt takes
- * the next URL, resolves its name and tries all its addresses. The URLs of the member table come
- * first, then those that a member which has moved announces in its greeting.
+ * Keeps dialing one member until it accepts a stream, and logs why attempts fail. Each attempt
+ * takes the next URL, resolves its host name and tries every address. URLs from the member table
+ * come first, followed by any that the member announced in its greeting after moving.
  *
- * <p>Each attempt has a number; callbacks of an earlier one are ignored. Confined to the raft loop.
+ * <p>Attempts are numbered, so that callbacks from earlier ones can be ignored. Confined to the
+ * Raft event loop.
  */
 final class PeerDialer {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerDialer.class);
 
-  /** Where a member has accepted a connection. */
+  /** The URL and resolved address at which a member accepted a connection. */
   record Target(URI url, SocketAddress address) {}
 
-  /** Receives the results of the attempts. */
+  /** Receives the outcome of each attempt. */
   interface Listener {
 
-    /** Hands over a stream. The dialer rests until it is {@linkplain #restart restarted}. */
+    /** Hands over a connected stream. The dialer is then idle until {@link #restart}. */
     void connected(OutgoingStream stream, Target target);
 
-    /** Reports that an attempt has failed or is overdue; the dialer goes on. */
+    /** Called when an attempt fails or is overdue. The dialer keeps trying. */
     void failed();
   }
 
@@ -42,7 +43,10 @@ final class PeerDialer {
     RESTING,
     WAITING,
     CONNECTING,
-    /** The name takes longer than a connection may. Giving up would never let it resolve. */
+    /**
+     * The DNS lookup has exceeded the connect timeout. It continues, because a slow name would
+     * otherwise never resolve.
+     */
     SLOW_LOOKUP
   }
 
@@ -62,10 +66,10 @@ final class PeerDialer {
   private long startedNs;
   private @Nullable SocketAddress lastAddress;
 
-  /** Attempts in a row at the URLs of the table that the machine of the member has refused. */
+  /** Consecutive "connection refused" failures at the URLs from the member table. */
   private int refusedAttempts;
 
-  /** For how long the member has preferred another process with this one's id; -1 if it has not. */
+  /** How long the peer has been rejecting this process as a duplicate; -1 if it hasn't. */
   private long duplicateForNs = -1;
 
   private long lastDuplicateNs;
@@ -83,13 +87,13 @@ final class PeerDialer {
     this.warnings = new PeerWarnings(loop);
   }
 
-  /** Makes the first attempt at once. */
+  /** Makes the first attempt immediately. */
   void start() {
     startedNs = loop.nowNs();
     dial();
   }
 
-  /** Begins again after the shortest delay, because a stream has broken. */
+  /** Resumes dialing after the minimum delay. Called when a stream has broken. */
   void restart() {
     startedNs = loop.nowNs();
     nextUrl = 0;
@@ -98,7 +102,7 @@ final class PeerDialer {
     dialLater();
   }
 
-  /** Skips the delay before the next attempt, because the member is known to run. */
+  /** Skips the delay before the next attempt, because the member is known to be running. */
   void hurry() {
     if (state == State.WAITING) {
       dial();
@@ -110,7 +114,7 @@ final class PeerDialer {
     state = State.RESTING;
   }
 
-  /** The URLs of the member table. */
+  /** Returns the member's URLs from the member table. */
   List<URI> urls() {
     return urls;
   }
@@ -123,7 +127,7 @@ final class PeerDialer {
     }
   }
 
-  /** Whether a stream may open so soon that messages should wait for it. */
+  /** Whether a connection attempt is in progress, in which case messages should wait for it. */
   boolean isConnecting() {
     return state == State.CONNECTING;
   }
@@ -181,7 +185,10 @@ final class PeerDialer {
     }
   }
 
-  /** Only the address at which the member ran can tell that its process has ended. */
+  /**
+   * Puts the last working address first, because only that one can show that the member's process
+   * has exited.
+   */
   private List<SocketAddress> lastAddressFirst(List<SocketAddress> addresses) {
     List<SocketAddress> ordered = new ArrayList<>(addresses);
     SocketAddress last = lastAddress;
@@ -246,13 +253,13 @@ final class PeerDialer {
       refusedAsDuplicate();
     }
     if (!urls.contains(url)) {
-      return; // often a stale setting, which matters only at the first start of a member
+      return; // an announced URL is often a stale setting, which only matters on first startup
     }
     refusedAttempts = ConnectFailure.isRefused(cause) ? refusedAttempts + 1 : 0;
     if (refusedAttempts >= urls.size() && !network.sessions().receivesFrom(memberId)) {
       network.events().seemsDown(memberId);
     }
-    // Members start one after another, so a short failure is no news.
+    // Members start at different times, so a brief failure isn't worth a warning.
     boolean lasts = loop.nowNs() - startedNs >= config.linkTimeoutNs();
     if (lasts && !(cause instanceof OutgoingStream.RefusedException)) {
       warn(url, reason);
@@ -260,9 +267,10 @@ final class PeerDialer {
   }
 
   /**
-   * A member that restarts is refused, too, until the stream of its last process has been silent
-   * for a link timeout. Only a refusal that lasts far longer shows that two processes run. A long
-   * gap between two refusals counts little, since either end may have been paused.
+   * Tracks how long this process has been rejected as a duplicate. A restarted member is rejected
+   * too, until its previous process's stream has been inactive for a link timeout, so only a much
+   * longer rejection shows that two processes are running. A gap between rejections counts for at
+   * most one link timeout, because either end may have been paused.
    */
   private void refusedAsDuplicate() {
     long nowNs = loop.nowNs();

@@ -30,8 +30,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of the peer network. It serves the gRPC calls of other members on the peer loop,
- * where its listeners run, and passes the connections for Raft messages on to the raft loop.
+ * The server side of the peer transport. It serves other members' gRPC calls on the peer event
+ * loop, where the listeners run, and hands Raft connections over to the Raft event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 public final class PeerEndpoint implements Handler<HttpServerRequest> {
@@ -87,11 +87,11 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     return FrameChannel.REVERSE_PATH.equals(request.uri());
   }
 
-  /** Handles a request that this endpoint {@link #serves}. */
+  /** Handles a request that {@link #serves} matches. */
   @Override
   public void handle(HttpServerRequest request) {
     if (network.isRepairing() && !PeerGrpc.TRANSFER_PATH.equals(request.path())) {
-      request.connection().close(); // to all but a snapshot, this member is down
+      request.connection().close(); // appear to be down, except to snapshot transfers
     } else if (isUpgrade(request)) {
       upgrade(request);
     } else {
@@ -99,10 +99,10 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     }
   }
 
-  /** Passes a call of gRPC to its server. */
+  /** Passes a request to the gRPC server. */
   static void call(GrpcServer server, HttpServerRequest request) {
     if (!request.headers().contains(GrpcHeaderNames.GRPC_ENCODING)) {
-      // vertx-grpc throws if a message has the compressed flag and the call names no encoding.
+      // vertx-grpc throws if a message has the compressed flag but the call specifies no encoding.
       request.headers().set(GrpcHeaderNames.GRPC_ENCODING, "identity");
     }
     server.handle(VertxAdapters.pausableAfterEnd(request));
@@ -114,7 +114,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
         .onSuccess(frames -> network.raftLoop().execute(() -> network.accepted(frames, reverse)));
   }
 
-  /** Accepts the request for an upgrade, and makes a channel of its connection. */
+  /** Accepts an upgrade request and turns its connection into a {@link FrameChannel}. */
   static Future<FrameChannel> takeOver(
       HttpServerRequest request, Function<Channel, Future<FrameChannel>> toFrames) {
     Channel channel = Check.present(NettyChannel.of(request.connection()), "no channel");
@@ -155,14 +155,14 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
         request, new PeerMethod.Call(deadlineNs(call), call.connection().sslSession()));
   }
 
-  /** A member with certificates may also have a plaintext listener. */
+  /** Checks the connection itself, because a member with TLS may also have a plaintext listener. */
   private boolean isAuthenticated(long memberId, GrpcServerRequest<?, ?> call) {
     return call.connection().isSsl()
         && network.self().tls().isMutual()
         && network.addresses().urls().containsKey(memberId);
   }
 
-  /** A greeting that is absent or malformed counts as an empty one, which is refused. */
+  /** Treats a missing or malformed greeting as an empty one, which is then rejected. */
   private static PeerGreeting greetingIn(@Nullable String base64) {
     try {
       return PeerGreeting.parseFrom(Base64.getDecoder().decode(base64 == null ? "" : base64));

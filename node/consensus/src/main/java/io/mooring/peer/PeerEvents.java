@@ -5,14 +5,17 @@ import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.raft.core.Message;
 import java.util.List;
 
-/** Receives the events of the network, for Raft. Called on the raft loop; never blocks. */
+/**
+ * Receives the peer transport's events on behalf of Raft. Called on the Raft event loop, and must
+ * not block.
+ */
 public interface PeerEvents {
 
   /**
-   * Takes messages that have arrived from one member, in the order in which it sent them.
+   * Delivers messages from one member, in the order in which they were sent.
    *
-   * @param bytes heap that the messages occupy
-   * @return false when the inbox is full; the messages are dropped then
+   * @param bytes the heap size of the messages
+   * @return false if the inbox is full, in which case the messages are dropped
    */
   boolean received(List<Message> messages, long bytes);
 
@@ -20,31 +23,31 @@ public interface PeerEvents {
   void unreachable(long memberId);
 
   /**
-   * Reports signs that the process of a member has ended: both connections with it are closed, and
-   * its machine refuses a new one. This is a hint and no proof. A broken connection or a proxy that
-   * closes connections is not reported, because the next connection succeeds or times out.
+   * Reports that a member's process appears to have exited: both connections with it are closed,
+   * and its host refuses new ones. This is only a hint. A broken connection, or a proxy that closes
+   * connections, is not reported, because the next attempt either succeeds or times out.
    */
   void seemsDown(long memberId);
 
-  /** Reports that, according to another member, this one was removed from the cluster. */
+  /** Called when a peer reports that this member was removed from the cluster. */
   void removed();
 
   /**
-   * Reports that another member keeps refusing this process, because a second one sends under the
-   * same id. Repeated for as long as that lasts.
+   * Reports that a peer keeps rejecting this process because another process is sending with the
+   * same member ID. Called repeatedly for as long as that lasts.
    */
   void refusedAsCopy(long witnessId);
 
-  /** Returns the voters according to this member. */
+  /** Returns the voters in this member's configuration. */
   List<Long> voters();
 
-  /** Adds this member's own reports to a ping, see {@link PeerNetwork#lastPing}. */
+  /** Adds this member's status to an outgoing ping; see {@link PeerNetwork#lastPing}. */
   default void addToPing(PeerFrame.Builder ping) {}
 
-  /** Takes what another member has reported with a ping. */
+  /** Delivers the capacity that a peer reported in a ping. */
   default void reported(long memberId, MemberCapacity capacity) {}
 
-  /** Returns a member's name and id, as log messages show them. */
+  /** Returns a member's name and ID for log messages. */
   default String name(long memberId) {
     return Long.toHexString(memberId);
   }

@@ -42,12 +42,12 @@ final class PeerGrpc {
 
   static final String TRANSFER_PATH = SERVICE.pathOf(TRANSFER.name());
 
-  /** The metadata with the greeting of a call whose message has none. */
+  /** The metadata key for the greeting, used if the request message has no field for it. */
   static final String GREETING = "greeting-bin";
 
   private PeerGrpc() {}
 
-  /** Why a connection or request to another member failed. It has no stack trace. */
+  /** A connection or request to another member failed. Has no stack trace. */
   static final class PeerUnavailableException extends Exception {
 
     private static final long serialVersionUID = 1;
@@ -58,8 +58,8 @@ final class PeerGrpc {
   }
 
   /**
-   * Sends a response of a call, unless its caller has left or has broken the protocol. Vert.x has
-   * ended such a call already, and tells that by an exception.
+   * Sends a response, unless the caller has disconnected or violated the protocol. In that case
+   * Vert.x has already closed the call and throws an exception, which is only logged.
    *
    * @param response writes the response
    */
@@ -71,7 +71,7 @@ final class PeerGrpc {
     }
   }
 
-  /** Creates a server without methods. */
+  /** Creates a gRPC server with no methods registered. */
   static GrpcServer newServer(Vertx vertx, int maxMessageBytes) {
     return GrpcServer.server(
         vertx,
@@ -103,7 +103,7 @@ final class PeerGrpc {
         SERVICE, method.name(), GrpcMessageEncoder.encoder(), decoder(method.response(), null));
   }
 
-  /** A malformed request counts as an empty one, which its receiver rejects. */
+  /** Decodes a malformed request as an empty one, which is then rejected. */
   static <Q extends MessageLite, A extends MessageLite> ServiceMethod<Q, A> server(
       PeerMethod<Q, A> method) {
     return ServiceMethod.server(
@@ -114,10 +114,10 @@ final class PeerGrpc {
   }
 
   /**
-   * Returns a decoder.
+   * Returns a message decoder.
    *
-   * @param malformed takes the place of a message that cannot be decoded. With null the decoder
-   *     throws an exception, which a server of Vert.x does not handle
+   * @param malformed replaces a message that cannot be decoded. If null, the decoder throws
+   *     instead, which a Vert.x server does not handle
    */
   private static <T extends MessageLite> GrpcMessageDecoder<T> decoder(
       T prototype, @Nullable T malformed) {

@@ -16,28 +16,25 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This member's identity towards the others, fixed for the life of the process.
+ * The identity that this member presents to its peers, fixed for the life of the process.
  *
  * @param clusterId unsigned
- * @param memberId unsigned, not 0
- * @param version version of the program, for logs
- * @param process random number, not 0; it differs between two processes that run with the same
- *     member id, for example on a copied data directory
- * @param peerUrls peer URLs of this member; the others use them until their member table has it
- * @param tls proves this member to the others, and checks their certificates
+ * @param memberId unsigned and nonzero
+ * @param version the Mooring version, for log messages
+ * @param process a random nonzero number that distinguishes processes with the same member ID, such
+ *     as one started on a copied data directory
+ * @param peerUrls this member's peer URLs, which peers use until their member table lists it
+ * @param tls authenticates this member to its peers and verifies their certificates
  */
 public record PeerIdentity(
     long clusterId, long memberId, String version, long process, List<URI> peerUrls, Tls tls) {
 
-  /** Oldest version of the peer protocol that this program supports. */
+  /** The oldest peer protocol version that this release supports. */
   static final int OLDEST_PROTOCOL = 1;
 
-  /**
-   * Newest version of the peer protocol. Version 2 differs only in skipping {@link ReleaseCheck}.
-   */
+  /** The newest peer protocol version. Version 2 differs only in skipping {@link ReleaseCheck}. */
   static final int NEWEST_PROTOCOL = 2;
 
-  /** Copies the URLs. */
   public PeerIdentity {
     peerUrls = List.copyOf(peerUrls);
   }
@@ -58,10 +55,10 @@ public record PeerIdentity(
   }
 
   /**
-   * Decides about the greeting of another process.
+   * Validates a peer's greeting.
    *
    * @param removed the members that were removed from the cluster
-   * @return the response; with any refusal but {@link Refusal#NONE} the stream must end
+   * @return the response; the stream must be closed unless it contains {@link Refusal#NONE}
    */
   PeerWelcome check(PeerGreeting greeting, Set<Long> removed) {
     if (greeting.getClusterId() != clusterId) {
@@ -105,10 +102,10 @@ public record PeerIdentity(
   }
 
   /**
-   * Whether the other end of a connection has proven as much as a connection to one of a member's
-   * URLs would demand of it.
+   * Returns whether the peer on a connection is authenticated as strongly as an outgoing connection
+   * to one of the member's URLs would require.
    *
-   * @param session null for a connection without TLS
+   * @param session null for a plaintext connection
    */
   boolean recognizes(@Nullable SSLSession session, List<URI> memberUrls) {
     if (!memberUrls.stream().allMatch(MemberUrl::isSecure)) {

@@ -14,17 +14,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends Raft messages to one other member. It is enough that either of the two can connect:
+ * Sends Raft messages to one other member. Only one of the two needs to be able to connect:
  *
  * <pre>
- *   dialed stream    on a connection that the {@link PeerDialer} has opened
- *   reverse stream   on a connection that the member has opened for this purpose, see {@link
- *                    ReverseOffer}; the dialer goes on, and its stream replaces this one
+ *   dialed stream    uses a connection opened by the {@link PeerDialer}
+ *   reverse stream   uses a connection opened by the peer's {@link ReverseOffer};
+ *                    the dialer keeps trying, and a dialed stream replaces this one
  * </pre>
  *
- * <p>While the link connects, messages wait in its outbox. When connecting fails or the stream
- * breaks, the outbox is emptied and Raft learns that the member is unreachable. Confined to the
- * raft loop.
+ * <p>While the link is connecting, messages wait in its outbox. If connecting fails or the stream
+ * breaks, the outbox is cleared and Raft is told that the member is unreachable. Confined to the
+ * Raft event loop.
  */
 final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
 
@@ -39,21 +39,23 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
 
   private @Nullable OutgoingStream stream;
 
-  /** Null unless the stream is a dialed one. */
+  /** Non-null only while the link uses a dialed stream. */
   private @Nullable ReverseOffer offer;
 
-  /** The process that has greeted as the member last, see {@link PeerIdentity#process}; or 0. */
+  /** The {@link PeerIdentity#process} in the member's latest greeting, or 0. */
   private long sender;
 
   private boolean closed;
 
-  /** Whether Raft knows already that the member is unreachable. */
+  /** Whether Raft has already been told that the member is unreachable. */
   private boolean unreachableReported;
 
-  /** When the link opened, by the loop's clock; 0 when it is not open. Any thread reads it. */
+  /** When the link opened, on the event loop's clock, or 0 if it is down. Read by any thread. */
   private volatile long openSinceNs;
 
-  /** The URL of a dialed stream, unless the member table has it. Any thread reads it. */
+  /**
+   * The dialed stream's URL if it is not in the member table, otherwise null. Read by any thread.
+   */
   private volatile @Nullable List<URI> movedTo;
 
   PeerLink(PeerNetwork network, long memberId, List<URI> urls) {
@@ -70,12 +72,12 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     dialer.start();
   }
 
-  /** The member's URLs according to the table. */
+  /** Returns the member's URLs from the member table. */
   List<URI> urls() {
     return dialer.urls();
   }
 
-  /** Replaces the member's URLs, for the next attempt; an open stream stays. */
+  /** Sets the URLs for future connection attempts. An open stream is not affected. */
   void setUrls(List<URI> urls) {
     dialer.setUrls(urls);
     List<URI> moved = movedTo;
@@ -84,20 +86,20 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     }
   }
 
-  /** Returns when the link opened, by the loop's clock, or 0 when it is not open. Any thread. */
+  /** Returns when the link opened, on the event loop's clock, or 0 if it is down. Thread-safe. */
   long openSinceNs() {
     return openSinceNs;
   }
 
-  /** Returns the URL at which the member answers instead of its own, or null. Any thread. */
+  /** Returns the URL at which the member responds if the table lacks it, or null. Thread-safe. */
   @Nullable List<URI> movedTo() {
     return movedTo;
   }
 
   /**
-   * Puts a message into the outbox. When the outbox is full or the member is down, the message is
-   * dropped and Raft learns that the member is unreachable. The caller ends its turn with {@link
-   * #flush}.
+   * Queues a message in the outbox. If the outbox is full or the member is down, drops the message
+   * and tells Raft that the member is unreachable. Call {@link #flush} after the last message of a
+   * batch.
    */
   void send(Message message) {
     boolean accepted = (stream != null || dialer.isConnecting()) && outbox.offer(message);
@@ -107,7 +109,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     }
   }
 
-  /** Writes messages of the outbox to the stream until its queue is full. */
+  /** Writes queued messages to the stream until its write queue is full. */
   void flush() {
     OutgoingStream open = stream;
     if (open != null) {
@@ -134,7 +136,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     }
   }
 
-  /** Closes the link for good. */
+  /** Closes the link permanently. */
   void close() {
     closed = true;
     dialer.stop();
@@ -143,8 +145,8 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   }
 
   /**
-   * Learns that a process has begun to send as the member. The routes that an earlier one has
-   * chosen, a reverse stream or a URL of its own, do not lead to the member any more.
+   * Called when a process starts sending as this link's member. If it replaces an earlier process,
+   * that process's routes (a reverse stream or an announced URL) no longer reach the member.
    */
   void greeted(long process) {
     boolean replaced = sender != 0 && process != sender;
@@ -158,9 +160,9 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   }
 
   /**
-   * Uses a connection of the member for a reverse stream, unless there is a dialed one.
+   * Opens a reverse stream on a connection from the member, unless a dialed stream exists.
    *
-   * @param process the one that has opened the connection, see {@link PeerIdentity#process}
+   * @param process the {@link PeerIdentity#process} that opened the connection
    */
   void reverse(FrameChannel channel, long process) {
     if (offer != null) {
@@ -259,7 +261,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     }
   }
 
-  /** Reports the first loss after a time in which all messages were sent. */
+  /** Reports only the first dropped message after a period of successful sending. */
   private void reportUnreachable() {
     if (!unreachableReported) {
       unreachableReported = true;

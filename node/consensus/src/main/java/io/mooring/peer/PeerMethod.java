@@ -57,7 +57,7 @@ public record PeerMethod<Q extends MessageLite, A extends MessageLite>(
     MUTUAL_TLS
   }
 
-  /** The accessors of the request field that contains the caller's greeting. */
+  /** Accessors for the request field that contains the caller's greeting. */
   record GreetingField<Q>(Function<Q, PeerGreeting> get, BiFunction<Q, PeerGreeting, Q> set) {}
 
   /**
@@ -75,20 +75,20 @@ public record PeerMethod<Q extends MessageLite, A extends MessageLite>(
     Future<A> handle(Q request, Call call);
   }
 
-  /** Declares a method, given the default instances of its messages. */
+  /** Declares a method, given the default instances of its request and response types. */
   public static <Q extends MessageLite, A extends MessageLite> PeerMethod<Q, A> of(
       String name, Access access, Q request, A response) {
     return new PeerMethod<>(name, access, request, response, null, null);
   }
 
-  /** Returns this method with the greeting in a request field instead of the metadata. */
+  /** Returns a copy that sends the greeting in a request field instead of the metadata. */
   public PeerMethod<Q, A> withGreetingField(
       Function<Q, PeerGreeting> get, BiFunction<Q, PeerGreeting, Q> set) {
     GreetingField<Q> field = new GreetingField<>(get, set);
     return new PeerMethod<>(name, access, request, response, field, rejection);
   }
 
-  /** Returns this method with a response that tells a rejected caller the reason. */
+  /** Returns a copy that responds to a rejected caller with the reason. */
   public PeerMethod<Q, A> withRejection(Function<PeerWelcome, A> toResponse) {
     return new PeerMethod<>(name, access, request, response, greetingField, toResponse);
   }

@@ -34,15 +34,15 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between members, seen from one of them. It keeps a {@link PeerLink} to every other
- * member, and follows the replicated member table, which {@link #update} brings: a new member gets
- * a link, a removed one loses it.
+ * One member's side of the peer transport. It maintains a {@link PeerLink} to every other member,
+ * based on the replicated member table passed to {@link #update}: links are created for new members
+ * and closed for removed ones.
  *
- * <p>A member that joins is an exception. Its leader contacts it before its own table lists the
- * leader, and without a link it could not respond. A member that has greeted correctly therefore
- * gets a link, too: it is a <em>guest</em> until the table lists it as removed. It stays a guest
- * even when the table has members, because the table of a joining member starts with the founders
- * of the cluster, and its current leader may not be one of them.
+ * <p>A joining member is a special case. The leader contacts it before its member table lists the
+ * leader, and it cannot respond without a link. Any member that sends a valid greeting therefore
+ * gets a link too, and is a <em>guest</em> until the table lists it as removed. Guests are kept
+ * even when the table is not empty, because a joining member's table starts with the cluster's
+ * initial members, which may not include the current leader.
  */
 public final class PeerNetwork {
 
@@ -53,13 +53,15 @@ public final class PeerNetwork {
     Future<ByteString> handle(Loop loop, long memberId, ByteString request);
   }
 
-  /** The term of a snapshot for a repair. No Raft accepts it, so its sender need not lead. */
+  /** The term of a repair snapshot. Raft never accepts it, so the sender need not be the leader. */
   static final long REPAIR_TERM = 0;
 
-  /** Batches of messages that may wait for their links; one turn of Raft creates one batch. */
+  /**
+   * Maximum number of message batches waiting for their links. Each Raft iteration produces one.
+   */
   private static final int MAILBOX_BATCHES = 4_096;
 
-  /** Far above the size of a cluster. */
+  /** Far larger than any cluster. */
   private static final int MAX_GUESTS = 32;
 
   private final VertxLoop loop;
@@ -75,19 +77,19 @@ public final class PeerNetwork {
   private final PeerEndpoint endpoint;
   private final PeerSessions sessions;
 
-  /** For each loop that has made a gRPC call to another member. */
+  /** One entry for each event loop that has made a gRPC call to another member. */
   private final Map<Loop, PeerCalls> calls = new ConcurrentHashMap<>();
 
   private final SnapshotSender snapshots;
 
-  /** Changed on the raft loop only; read by any thread. */
+  /** Written only on the Raft event loop; read by any thread. */
   private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
 
   private final Map<Long, PeerMeter> meters = new ConcurrentHashMap<>();
 
   private final PeerMeter strangers = new PeerMeter(() -> false);
 
-  /** Both loops add the members that have greeted them. */
+  /** The peer URLs of members that have sent a valid greeting. Updated by both event loops. */
   private final Map<Long, List<URI>> guests = new ConcurrentHashMap<>();
 
   private volatile PeerAddresses addresses = PeerAddresses.EMPTY;
@@ -99,12 +101,12 @@ public final class PeerNetwork {
   private volatile boolean clientPortsOpen;
 
   /**
-   * Creates a network without any links.
+   * Creates a network with no links.
    *
-   * @param raftLoop carries the messages of Raft
-   * @param peerLoop runs the listeners, answers requests, and carries snapshots
-   * @param methods the methods that this member will {@link #serve}. Until then, their calls fail
-   *     with {@code UNAVAILABLE}, and calls of other methods always fail with {@code UNIMPLEMENTED}
+   * @param raftLoop carries Raft messages
+   * @param peerLoop runs the listeners, serves requests and transfers Raft snapshots
+   * @param methods the methods that this member will {@link #serve}. Calls to them fail with {@code
+   *     UNAVAILABLE} until then, and calls to other methods always fail with {@code UNIMPLEMENTED}
    */
   public PeerNetwork(
       VertxLoop raftLoop,
@@ -141,14 +143,15 @@ public final class PeerNetwork {
     this.endpoint = new PeerEndpoint(this, methods);
   }
 
-  /** The handler of other members' streams, for listeners on the peer loop. */
+  /** Returns the request handler for the peer listeners, which must run on the peer event loop. */
   public PeerEndpoint endpoint() {
     return endpoint;
   }
 
   /**
-   * Sends the messages of one turn of Raft, in order. Any thread; never blocks. Messages that
-   * cannot be sent are dropped, and {@link PeerEvents#unreachable} reports their recipients.
+   * Sends the messages from one Raft iteration, in order. Thread-safe and nonblocking. Messages
+   * that cannot be sent are dropped, and their recipients are reported to {@link
+   * PeerEvents#unreachable}.
    */
   public void send(List<Message> messages) {
     if (!messages.isEmpty() && !outgoing.offer(messages)) {
@@ -157,19 +160,20 @@ public final class PeerNetwork {
   }
 
   /**
-   * Sends a snapshot of this member's state to another member. Two transfers run at a time, further
-   * ones wait. Any thread; never blocks.
+   * Sends a Raft snapshot to another member. At most two transfers run concurrently, and the rest
+   * are queued. Thread-safe and nonblocking.
    *
-   * @param term term in which this member leads
-   * @param ended called on the peer loop when the transfer has ended, successfully or not; never
-   *     called when the member is removed or a newer transfer to it replaces this one
+   * @param term the term in which this member is the leader
+   * @param ended called on the peer event loop when the transfer succeeds or fails; not called if
+   *     the member is removed or a newer transfer to it supersedes this one
    */
   public void sendSnapshot(long memberId, long term, SnapshotSource source, Runnable ended) {
     peerLoop.execute(() -> snapshots.send(memberId, term, source, ended));
   }
 
   /**
-   * Sends a snapshot to a member that repairs itself, unless one is on its way. On the peer loop.
+   * Sends a snapshot to a member that is repairing itself, unless one is already being sent. Must
+   * be called on the peer event loop.
    *
    * @return false if the member is unknown, or a transfer to it has just failed
    */
@@ -178,31 +182,32 @@ public final class PeerNetwork {
   }
 
   /**
-   * Makes this the network of a damaged member: it calls others and receives snapshots, but has no
-   * links, so no member counts it as connected. To be called before anything is bound.
+   * Switches to repair mode, for a member with corrupt data. It can make calls and receive
+   * snapshots, but has no links, so no peer counts it as connected. Must be called before any
+   * listener is bound.
    */
   public void restrictToRepair() {
     repairing = true;
   }
 
-  /** Cancels all outgoing snapshots, without calling their {@code ended}. Any thread. */
+  /** Cancels all outgoing snapshots without running their {@code ended} callbacks. Thread-safe. */
   public void cancelSnapshots(String reason) {
     peerLoop.execute(() -> snapshots.cancelAll(reason));
   }
 
-  /** Accepts snapshots of other members. To be called before anything is bound or connected. */
+  /** Sets the sink for incoming snapshots. Must be called before binding or connecting. */
   public void receiveSnapshots(SnapshotSink sink) {
     endpoint.receiveSnapshots(sink);
   }
 
-  /** Adapts the links to the current members. Any thread; the last call wins. */
+  /** Updates the links to match the current members. Thread-safe; the last call wins. */
   public void update(PeerAddresses current) {
     addresses = current;
     loop.execute(this::updateLinks);
   }
 
   /**
-   * Tells the others that this member {@linkplain DirectoryGuard#served has served}. Any thread.
+   * Tells the peers that this member {@linkplain DirectoryGuard#served has served}. Thread-safe.
    */
   public void served() {
     loop.execute(
@@ -213,32 +218,32 @@ public final class PeerNetwork {
   }
 
   /**
-   * Sends nothing more to some members, as a test asks for: they lose their link, which also
-   * carries a reverse stream, and get no calls. Any thread; to be called again when the set
-   * changes.
+   * Simulates a partition for tests by sending nothing more to the given members. Their links are
+   * closed, including any reverse stream, and they receive no calls. Call it again whenever the set
+   * changes. Thread-safe.
    */
   public void cut(LongPredicate members) {
     isCut = members;
     loop.execute(this::updateLinks);
   }
 
-  /** The traffic with each member that was known or has connected since the start. Any thread. */
+  /** Returns a meter for each member that was known or has connected since startup. Thread-safe. */
   public Map<Long, PeerMeter> meters() {
     return Collections.unmodifiableMap(meters);
   }
 
-  /** Sets the handler of a method that was passed to the constructor. Any thread. */
+  /** Sets the handler for a method that was passed to the constructor. Thread-safe. */
   public <Q extends MessageLite, A extends MessageLite> void serve(
       PeerMethod<Q, A> method, PeerMethod.Handler<Q, A> handler) {
     endpoint.serve(method, handler);
   }
 
   /**
-   * Calls a method of another member, once. Any thread.
+   * Calls a method on another member, without retrying. Thread-safe.
    *
    * @param caller the event loop that sends the request, and on which the future completes
-   * @param request without a greeting
-   * @return fails if the member is unknown, rejects this one, or does not respond in time
+   * @param request the request, without a greeting
+   * @return fails if the member is unknown, rejects this member, or does not respond in time
    */
   public <Q extends MessageLite, A extends MessageLite> Future<A> call(
       Loop caller, long memberId, PeerMethod<Q, A> method, Q request, long timeoutNs) {
@@ -268,14 +273,14 @@ public final class PeerNetwork {
         .call(memberId, urls, method, greeting, request, timeoutNs);
   }
 
-  /** Sets the handler of {@link #callOnStream}. Any thread. */
+  /** Sets the handler for requests sent with {@link #callOnStream}. Thread-safe. */
   public void serveOnStream(StreamHandler handler) {
     streamHandler = handler;
   }
 
   /**
-   * Sends a request on the Raft stream, which takes far less CPU time than {@link #call}. Any
-   * thread.
+   * Sends a request on the Raft stream, which takes far less CPU time than {@link #call}.
+   * Thread-safe.
    *
    * @return completes on {@code caller}; empty if nothing was sent because the stream is down or
    *     congested
@@ -293,14 +298,14 @@ public final class PeerNetwork {
     return response.future();
   }
 
-  /** Returns a member's latest ping, or null if it has no stream to this member. Any thread. */
+  /** Returns a member's latest ping, or null if it has no stream to this member. Thread-safe. */
   public @Nullable PeerFrame lastPing(long memberId) {
     return sessions.lastPing(memberId);
   }
 
   /**
-   * Returns for how long messages have been able to travel to a member and back, in nanoseconds;
-   * negative while the stream of either direction is down. Any thread.
+   * Returns how long the streams to and from a member have both been up, in nanoseconds, or a
+   * negative value if either is down. Thread-safe.
    */
   public long connectedForNs(long memberId) {
     PeerLink link = links.get(memberId);
@@ -313,7 +318,7 @@ public final class PeerNetwork {
     return Math.max(0, Math.min(nowNs - sendingSinceNs, nowNs - receivingSinceNs));
   }
 
-  /** Tells the other members whether this one's client ports are open. Any thread. */
+  /** Tells the peers whether this member's client ports are open. Thread-safe. */
   public void setClientPortsOpen(boolean open) {
     clientPortsOpen = open;
     loop.execute(this::pingIfChanged);
@@ -323,13 +328,13 @@ public final class PeerNetwork {
     return clientPortsOpen;
   }
 
-  /** Returns whether another member is connected and has its client ports open. Any thread. */
+  /** Returns whether another member is connected and has its client ports open. Thread-safe. */
   public boolean servesClients(long memberId) {
     PeerFrame ping = lastPing(memberId);
     return connectedForNs(memberId) >= 0 && ping != null && !ping.getClientPortsClosed();
   }
 
-  /** Closes every link. Any thread. */
+  /** Closes every link. Thread-safe. */
   public Future<Void> close() {
     Promise<Void> done = loop.promise();
     loop.execute(
@@ -397,9 +402,9 @@ public final class PeerNetwork {
         });
   }
 
-  // For the classes of this package, on the raft loop.
+  // Package-private methods that must be called on the Raft event loop.
 
-  /** Begins to read a connection that another process has opened. */
+  /** Starts reading from an inbound connection. */
   void accepted(FrameChannel channel, boolean reverse) {
     if (reverse) {
       new ReverseAcceptor(this, channel).start();
@@ -409,9 +414,9 @@ public final class PeerNetwork {
   }
 
   /**
-   * Passes the directory ids that another member has sent to the {@link DirectoryGuard}.
+   * Passes a peer's directory IDs to the {@link DirectoryGuard}.
    *
-   * @return the refusal of that member, or null
+   * @return the rejection to send to that peer, or null if there is no conflict
    */
   @Nullable PeerWelcome meet(long memberId, DirectoryIds shown) {
     long disputed = directories.meet(memberId, shown, events.voters());
@@ -446,7 +451,7 @@ public final class PeerNetwork {
     return warnings;
   }
 
-  // For the classes of this package, on any loop.
+  // Package-private methods that may be called on any event loop.
 
   Loop raftLoop() {
     return loop;
@@ -472,7 +477,7 @@ public final class PeerNetwork {
     return random;
   }
 
-  /** Links to a member that has greeted this one correctly, whether or not the table lists it. */
+  /** Creates a link to a member that sent a valid greeting, even if the member table lacks it. */
   void greeted(PeerGreeting greeting) {
     long memberId = greeting.getFrom();
     List<URI> urls = PeerAddresses.reachable(greeting.getPeerUrlsList());
@@ -482,19 +487,22 @@ public final class PeerNetwork {
     }
   }
 
-  /** What this member knows about data directories now. */
+  /** Returns the directory IDs that this member currently knows. */
   DirectoryIds directories() {
     return directories.ids();
   }
 
-  /** Creates a greeting with the ids of directories, for all that depends on a common history. */
+  /**
+   * Creates a greeting that includes the directory IDs, for exchanges that require a shared
+   * history.
+   */
   PeerGreeting streamGreeting(long to) {
     return self.greeting(to).toBuilder().setDirectories(directories.ids()).build();
   }
 
   /**
-   * Decides about a greeting as {@link PeerIdentity#check} does, and compares its directory ids. A
-   * conflict comes before a removal, which counts only within one history.
+   * Validates a greeting with {@link PeerIdentity#check} and compares its directory IDs. A conflict
+   * takes precedence over a removal, which is only meaningful within the same history.
    */
   PeerWelcome check(PeerGreeting greeting) {
     PeerWelcome welcome = self.check(greeting, addresses.removed());
@@ -516,7 +524,7 @@ public final class PeerNetwork {
         .build();
   }
 
-  /** Moves a connection that has just been upgraded to the raft loop. */
+  /** Moves a newly upgraded connection to the Raft event loop. */
   Future<FrameChannel> takeOver(Channel channel) {
     return FrameChannel.takeOver(channel, loop, config.maxFrameBytes());
   }
@@ -524,7 +532,7 @@ public final class PeerNetwork {
   /**
    * Decodes a Raft message.
    *
-   * @return null when it is malformed, for another member, or not from the sender of its stream
+   * @return null if it is malformed, addressed to another member, or not from the stream's sender
    */
   @Nullable Message decode(PeerMessage encoded, long senderId) {
     return encoded.getFrom() == senderId && encoded.getTo() == self.memberId()
@@ -532,7 +540,10 @@ public final class PeerNetwork {
         : null;
   }
 
-  /** Returns where calls of gRPC reach a member; null when the table does not list it. */
+  /**
+   * Returns the URLs for gRPC calls to a member, or null if it is not in the member table or has
+   * been {@linkplain #cut cut off}.
+   */
   @Nullable List<URI> callUrls(long memberId) {
     List<URI> listed = addresses.urls().get(memberId);
     PeerLink link = links.get(memberId);
@@ -543,7 +554,7 @@ public final class PeerNetwork {
     return listed == null || movedTo == null ? listed : movedTo;
   }
 
-  /** Returns the URLs at which the other members look for this one. */
+  /** Returns the URLs that peers use to reach this member. */
   List<URI> ownUrls() {
     return addresses.urls().getOrDefault(self.memberId(), self.peerUrls());
   }
@@ -552,7 +563,7 @@ public final class PeerNetwork {
     return addresses;
   }
 
-  /** Returns the meter of a member. Anyone may greet as any other one; all of those share one. */
+  /** Returns a member's meter. Unknown members share one, because a greeting can claim any ID. */
   PeerMeter meter(long memberId) {
     boolean known = guests.containsKey(memberId) || addresses.urls().containsKey(memberId);
     return known
@@ -560,7 +571,7 @@ public final class PeerNetwork {
         : strangers;
   }
 
-  /** Returns a member's name and id for log messages. */
+  /** Returns a member's name and ID for log messages. */
   String name(long memberId) {
     return events.name(memberId);
   }

@@ -18,15 +18,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives the Raft messages and requests of one other member. The first frame must be a greeting
- * that {@link PeerSessions} accepts. Messages for another member, or from a member other than the
- * one that greeted, are dropped before Raft sees them (R17). Confined to the raft loop.
+ * Receives the Raft messages and requests from one peer. The first frame must be a greeting that
+ * {@link PeerSessions} accepts. Messages that are addressed to another member, or whose sender
+ * doesn't match the greeting, are dropped before Raft sees them (R17). Confined to the Raft event
+ * loop.
  */
 final class PeerReceiver implements FrameChannel.Listener {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerReceiver.class);
 
-  /** The sender on a connection that another process has opened. */
+  /** The expected sender on an inbound connection, where any member may send the greeting. */
   static final long ANY_MEMBER = 0;
 
   private final PeerNetwork network;
@@ -36,8 +37,9 @@ final class PeerReceiver implements FrameChannel.Listener {
   private final LivenessTimer liveness;
 
   /**
-   * Runs once the sender is removed. A voter learns that when it next sends, at the latest when it
-   * campaigns. A learner only answers, and is told after the same time.
+   * Starts once the sender is removed from the cluster. A voter learns of its removal when it next
+   * sends a message, at the latest when it campaigns. A learner only ever responds, so this timer
+   * notifies it after the same delay.
    */
   private final LivenessTimer removal;
 
@@ -45,10 +47,12 @@ final class PeerReceiver implements FrameChannel.Listener {
   private boolean greeted;
   private boolean ended;
 
-  /** Any thread reads it. */
+  /** Read by any thread. */
   private volatile boolean seemsDead;
 
-  /** The first ping follows the welcome immediately. Any thread reads it. */
+  /**
+   * Null only briefly, because the first ping immediately follows the welcome. Read by any thread.
+   */
   private volatile @Nullable PeerFrame lastPing;
 
   /** Whether a ping has arrived in the current interval. */
@@ -60,7 +64,8 @@ final class PeerReceiver implements FrameChannel.Listener {
   /**
    * Creates a receiver.
    *
-   * @param memberId the member to which this one has opened the connection, or {@link #ANY_MEMBER}
+   * @param memberId the member that this one dialed, or {@link #ANY_MEMBER} for an inbound
+   *     connection
    */
   PeerReceiver(PeerNetwork network, FrameChannel channel, long memberId) {
     this.network = network;
@@ -107,8 +112,8 @@ final class PeerReceiver implements FrameChannel.Listener {
   }
 
   /**
-   * A sender that vanishes, by a power cut or behind a partition, leaves a connection that looks
-   * healthy for ever. Every sender pings, so silence shows that it is gone.
+   * A sender that loses power or is partitioned leaves a connection that looks healthy
+   * indefinitely. Every sender pings, so inactivity means that it is gone.
    */
   private void checkLiveness() {
     if (ended) {
@@ -120,7 +125,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     }
     if (channel.takeBytesArrived()) {
       liveness.reset();
-      if (!pinged) { // on a slow network the ping waits behind large entries
+      if (!pinged) { // on a slow network, the ping is queued behind large entries
         respond(PeerFrame.newBuilder().setReceiving(true));
       }
     } else if (liveness.tick()) {
@@ -138,17 +143,20 @@ final class PeerReceiver implements FrameChannel.Listener {
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
   }
 
-  /** Returns whether the stream has ended, or its sender would have reconnected. Any thread. */
+  /**
+   * Returns whether the stream is closed, or has been inactive for so long that a live sender would
+   * have reconnected. Thread-safe.
+   */
   boolean seemsDead() {
     return seemsDead;
   }
 
-  /** Any thread. */
+  /** Thread-safe. */
   @Nullable PeerFrame lastPing() {
     return lastPing;
   }
 
-  /** The peer URLs in the greeting of the sender. */
+  /** Returns the peer URLs from the sender's greeting. */
   List<URI> greetedUrls() {
     return greetedUrls;
   }
@@ -205,7 +213,9 @@ final class PeerReceiver implements FrameChannel.Listener {
     respond(PeerFrame.newBuilder().setPong(frame.getPing()));
   }
 
-  /** Returns whether the sender is a member that has greeted. Otherwise ends the stream. */
+  /**
+   * Returns whether the sender has sent its greeting and is not removed. If not, closes the stream.
+   */
   private boolean admitSender() {
     if (!greeted) {
       malformed("messages before the handshake");
@@ -261,7 +271,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     meter.receivedBytes.add(bytes);
     if (!messages.isEmpty() && !network.events().received(messages, bytes)) {
       meter.receivedFailures.add(messages.size());
-      // Raft sends again whatever matters; its limits of messages in flight make this rare.
+      // Raft resends anything that matters, and its in-flight limits make this rare.
       LOG.debug(
           "receive queue full: dropped {} messages from {}",
           messages.size(),
@@ -269,7 +279,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     }
   }
 
-  /** Ends the stream because another process sends as this member from now on. */
+  /** Closes the stream because another process has taken over as this member. */
   void replaced(String reason) {
     if (!ended) {
       network

@@ -13,37 +13,37 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which process sends Raft messages as each member. Only one at a time may. A second
- * process with the same id runs on a copied data directory; it does not know the votes and entries
- * that the first one has promised to keep. A greeting from another process than the current one is
- * therefore decided like this:
+ * Decides which process may send Raft messages as each member, allowing only one at a time. A
+ * second process with the same ID is running on a copied data directory, so it lacks the votes and
+ * entries that the first one promised to keep. A greeting from a different process is handled as
+ * follows:
  *
  * <pre>
- *   current process greeted with       the new process
- *   the member's own peer URLs         is refused
- *   other URLs                         replaces it if it has the member's own peer URLs,
- *                                      otherwise is refused
+ *   the current process announced      the new process
+ *   the member's registered URLs       is rejected
+ *   other URLs                         replaces it if it announces the registered URLs,
+ *                                      and is otherwise rejected
  * </pre>
  *
- * <p>When the stream of the current process has ended or is silent, the new one is accepted at
- * once: after a power cut, a restarted member does not wait until its old stream times out. A
- * process that stays refused {@linkplain PeerEvents#refusedAsCopy exits}. Confined to the raft
- * loop, except where a method says otherwise.
+ * <p>If the current process's stream is closed or unresponsive, the new process is accepted
+ * immediately, so a member that restarts after a power failure doesn't have to wait for its old
+ * stream to time out. A process that keeps being rejected {@linkplain PeerEvents#refusedAsCopy
+ * exits}. Confined to the Raft event loop unless a method says otherwise.
  */
 final class PeerSessions {
 
   private final PeerNetwork network;
 
-  /** Changed on the raft loop only; read by any thread. */
+  /** Written only on the Raft event loop; read by any thread. */
   private final Map<Long, Session> sessions = new ConcurrentHashMap<>();
 
   /**
-   * A process that sends as a member.
+   * A process that is sending as a member.
    *
    * @param process see {@link PeerIdentity#process}
-   * @param ownUrls whether it greeted with the peer URLs that the member table has
-   * @param sinceNs since when it has had a stream that is not silent
-   * @param streams not empty, the newest last; several while it changes to another connection
+   * @param ownUrls whether the peer URLs in its greeting match the member table
+   * @param sinceNs the time since which it has had a responsive stream
+   * @param streams never empty, newest last; there are several while it switches connections
    */
   private record Session(long process, boolean ownUrls, long sinceNs, List<PeerReceiver> streams) {
 
@@ -66,9 +66,9 @@ final class PeerSessions {
   }
 
   /**
-   * Decides about the greeting of a stream of Raft messages.
+   * Accepts or rejects the greeting on a Raft stream.
    *
-   * @return the response; with any refusal but {@link Refusal#NONE} the stream must end
+   * @return the response; the stream must be closed unless it contains {@link Refusal#NONE}
    */
   PeerWelcome accept(PeerGreeting greeting, PeerReceiver stream) {
     PeerWelcome welcome = network.check(greeting);
@@ -86,9 +86,9 @@ final class PeerSessions {
   }
 
   /**
-   * Makes a process the one that sends as its member, if the rules of this class allow it.
+   * Registers a process as its member's sender, if the rules in the class comment allow it.
    *
-   * @return null, or why the process is refused
+   * @return null on success, otherwise the reason for the rejection
    */
   private @Nullable String open(PeerGreeting greeting, PeerReceiver stream) {
     long memberId = greeting.getFrom();
@@ -121,7 +121,7 @@ final class PeerSessions {
     return null;
   }
 
-  /** Ends a session with its last stream. */
+  /** Removes a stream from its session, and removes the session if that was its last stream. */
   void streamEnded(long memberId, PeerReceiver stream) {
     Session old = sessions.get(memberId);
     if (old == null) {
@@ -135,12 +135,15 @@ final class PeerSessions {
     }
   }
 
-  /** Returns whether a stream of Raft messages from a member is open and not silent. */
+  /** Returns whether a Raft stream from a member is open and responsive. */
   boolean receivesFrom(long memberId) {
     return receivingSinceNs(memberId) != 0;
   }
 
-  /** Returns since when {@link #receivesFrom} holds, by the loop's clock, or else 0. Any thread. */
+  /**
+   * Returns when {@link #receivesFrom} became true, on the event loop's clock, or 0 if it is false.
+   * Thread-safe.
+   */
   long receivingSinceNs(long memberId) {
     Session session = sessions.get(memberId);
     return session != null && session.isAlive() ? session.sinceNs : 0;
@@ -152,17 +155,17 @@ final class PeerSessions {
     return session == null ? null : session.newest().lastPing();
   }
 
-  /** Returns whether a process is the one that sends as a member. */
+  /** Returns whether a process is the member's current sender. */
   boolean isCurrent(long memberId, long process) {
     Session session = sessions.get(memberId);
     return session != null && session.process == process;
   }
 
   /**
-   * Returns the URLs at which a running member says it is, if messages for it may go there: it has
-   * proven its identity, and they do not give up TLS.
+   * Returns the URLs from a running member's greeting that are safe to send its messages to: the
+   * member must have proven its identity, and the URLs must not downgrade from TLS.
    *
-   * @param memberUrls its URLs according to the member table
+   * @param memberUrls the member's URLs from the member table
    */
   List<URI> announcedUrls(long memberId, List<URI> memberUrls) {
     Session session = sessions.get(memberId);

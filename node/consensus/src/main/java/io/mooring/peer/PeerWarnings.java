@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs warnings that other processes cause. A refused member connects again several times a second,
- * for as long as it runs, so the same text is logged only once in five minutes. Confined to one
- * loop.
+ * Logs warnings caused by other processes. A rejected member reconnects several times per second
+ * for as long as it runs, so each distinct message is logged at most once every five minutes.
+ * Confined to one event loop.
  */
 final class PeerWarnings {
 
@@ -19,12 +19,12 @@ final class PeerWarnings {
 
   private static final long REPEAT_NS = TimeUnit.MINUTES.toNanos(5);
 
-  /** Strangers choose parts of the texts, so the oldest ones are forgotten. */
+  /** Untrusted peers control parts of the messages, so the oldest are evicted beyond this limit. */
   private static final int MAX_TEXTS = 100;
 
   private final Loop loop;
 
-  /** By text; the one that was logged longest ago comes first. */
+  /** Keyed by message, least recently logged first. */
   private final Map<String, LogThrottle> throttles = new LinkedHashMap<>();
 
   PeerWarnings(Loop loop) {
@@ -45,7 +45,7 @@ final class PeerWarnings {
     LOG.warn("{}", text);
   }
 
-  /** Makes every text news again, because the trouble is over. */
+  /** Resets the throttling once the problem has cleared, so that a recurrence is logged. */
   void forget() {
     throttles.clear();
   }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The requests on one stream that await a response. Confined to the raft loop. */
+/** The requests on one stream that await a response. Confined to the Raft event loop. */
 final class PendingRequests {
 
   private static final int MAX_REQUESTS = 4_096;
@@ -47,7 +47,7 @@ final class PendingRequests {
     }
   }
 
-  /** Fails all requests, because their stream has ended. */
+  /** Fails all requests, because their stream has closed. */
   void failAll() {
     List.copyOf(requests.keySet()).forEach(id -> fail(id, "the connection was closed"));
   }

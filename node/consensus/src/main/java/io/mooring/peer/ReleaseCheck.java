@@ -8,15 +8,15 @@ import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.base.Version;
 
 /**
- * Rejects members that are older than {@link Version#OLDEST_PEER}, before any Raft message travels
- * in either direction.
+ * Rejects members older than {@link Version#OLDEST_PEER} before any Raft message is sent in either
+ * direction.
  *
- * <p>That release and all earlier ones greet with protocol version 1, and several have the same
- * version string. It differs from them in one respect: it supports requests on the Raft stream.
+ * <p>That release and all earlier ones announce protocol version 1, and several share a version
+ * string. The only thing that distinguishes it is that it supports requests on the Raft stream.
  */
 final class ReleaseCheck {
 
-  /** The protocol version of both supported and unsupported releases. */
+  /** The protocol version that both supported and unsupported releases announce. */
   static final int AMBIGUOUS_PROTOCOL = 1;
 
   /** Both members log this text. */
@@ -49,7 +49,7 @@ final class ReleaseCheck {
 
   private ReleaseCheck() {}
 
-  /** Returns whether the member that has accepted this one's greeting is too old. */
+  /** Returns whether the peer that accepted this member's greeting is too old. */
   static boolean isTooOld(PeerWelcome welcome) {
     return !welcome.getAcceptsRequests();
   }

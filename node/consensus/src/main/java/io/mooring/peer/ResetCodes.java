@@ -11,11 +11,11 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.vertx.core.http.HttpConnection;
 
 /**
- * Accepts a reset of a stream between members with any error code.
+ * Makes peer connections tolerate an HTTP/2 stream reset with any error code.
  *
- * <p>vertx-grpc throws an exception for the codes that gRPC does not mention, such as
- * STREAM_CLOSED. Each of these resets would add two stack traces to the log. This listener replaces
- * the codes by CANCEL, which is what a client means.
+ * <p>vertx-grpc throws an exception for codes that gRPC doesn't specify, such as STREAM_CLOSED, so
+ * each such reset would log two stack traces. This listener replaces those codes with CANCEL, which
+ * is what the client means.
  */
 public final class ResetCodes extends Http2FrameListenerDecorator {
 
@@ -23,7 +23,7 @@ public final class ResetCodes extends Http2FrameListenerDecorator {
     super(next);
   }
 
-  /** Adds the listener to a new connection if that is one of HTTP/2; called on its loop. */
+  /** Installs the listener on a new connection if it uses HTTP/2. Called on its event loop. */
   public static void install(HttpConnection connection) {
     Http2ConnectionHandler handler = NettyChannel.http2(connection);
     if (handler != null) {

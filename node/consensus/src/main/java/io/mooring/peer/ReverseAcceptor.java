@@ -7,10 +7,10 @@ import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a connection of a {@link ReverseOffer} may carry this member's messages. Its
- * greeting must pass the checks of any other, and come from the process that sends as that member.
- * Its TLS handshake must prove what a connection to the member's URL would. Confined to the raft
- * loop.
+ * Decides whether a connection opened by a peer's {@link ReverseOffer} may carry this member's
+ * messages. Its greeting must pass the usual checks and come from that member's current sender
+ * process. Its TLS handshake must authenticate the peer as strongly as a connection to the member's
+ * URL would. Confined to the Raft event loop.
  */
 final class ReverseAcceptor implements FrameChannel.Listener {
 

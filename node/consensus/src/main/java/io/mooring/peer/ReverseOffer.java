@@ -9,18 +9,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens a second connection to a member that this one reaches, but that does not connect in return:
- * this member has moved, or a firewall lets only one direction through. After one greeting the two
- * swap their roles, and the connection carries an ordinary stream:
+ * Opens a second connection to a peer that this member can reach but that doesn't connect back,
+ * because this member has moved or a firewall allows only one direction. After one greeting the two
+ * swap roles, and the connection carries an ordinary stream:
  *
  * <pre>
- *   this member                        the other member
+ *   this member                        the peer
  *   GET /mooring/raft/reverse   ---->  101
  *   greeting                    ---->  {@link ReverseAcceptor}
  *   {@link PeerReceiver}        <----  greeting, messages and pings of its {@link OutgoingStream}
  * </pre>
  *
- * <p>An instance lives as long as the dialed stream to the member. Confined to the raft loop.
+ * <p>An instance lives as long as the dialed stream to the peer. Confined to the Raft event loop.
  */
 final class ReverseOffer {
 
@@ -29,7 +29,7 @@ final class ReverseOffer {
   private final PeerClient client;
   private final Target target;
 
-  /** Expires when the member has not sent for so long that an operator should know. */
+  /** Expires when the peer has had no stream to this member for long enough to log a warning. */
   private final LivenessTimer silence;
 
   private @Nullable PeerReceiver receiver;
@@ -45,7 +45,10 @@ final class ReverseOffer {
         new LivenessTimer(network.config().linkTimeoutNs(), network.config().pingIntervalNs());
   }
 
-  /** Opens a connection if the member does not send. To be called once in each ping interval. */
+  /**
+   * Opens a reverse connection if the peer has no stream to this member. Call once per ping
+   * interval.
+   */
   void tick() {
     if (network.sessions().receivesFrom(memberId)) {
       silence.reset();

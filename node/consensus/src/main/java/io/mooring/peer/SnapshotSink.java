@@ -5,55 +5,57 @@ import io.mooring.raft.core.Message;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
-/** Loads and installs the snapshots of other members, one at a time. Called on the peer loop. */
+/**
+ * Loads and installs snapshots from other members, one at a time. Called on the peer event loop.
+ */
 public interface SnapshotSink {
 
   /**
    * Describes a stream of chunks.
    *
-   * @param snapshot the message that Raft gets when the snapshot is complete
-   * @param leastBytes lower bound of the snapshot's size; 0 when the sender does not know it
-   * @param transferId equal for all streams of one snapshot
-   * @param firstChunk number of the stream's first chunk, from 0
+   * @param snapshot the message to pass to Raft once the snapshot is complete
+   * @param leastBytes a lower bound on the snapshot's size, or 0 if the sender doesn't know it
+   * @param transferId the same for all streams of one snapshot
+   * @param firstChunk the zero-based number of the stream's first chunk
    */
   record Header(
       Message.InstallSnapshot snapshot, long leastBytes, long transferId, long firstChunk) {}
 
   /**
-   * Begins to receive a snapshot, or resumes one. Its earlier stream has no effect from now on.
+   * Starts or resumes receiving a snapshot. Resuming invalidates the snapshot's previous stream.
    *
-   * @param caller loop on which the futures complete
-   * @return null when another snapshot is being received or installed, or when this member no
-   *     longer has the one to resume
+   * @param caller the event loop on which the futures complete
+   * @return null if another snapshot is being received or installed, or this member no longer has
+   *     the one to resume
    */
   @Nullable Arriving begin(Loop caller, Header header);
 
-  /** One stream of a snapshot that is being received. */
+  /** One stream of an incoming snapshot. */
   interface Arriving {
 
     /**
-     * Loads the next chunk. To be called when the chunk before is loaded.
+     * Loads the next chunk. Call only after the previous chunk has been loaded.
      *
-     * @param bytes the chunk; never changed after the call
-     * @return completes when the chunk is loaded, with true for the last one; fails when the
-     *     snapshot is damaged or does not fit on the disk
+     * @param bytes the chunk, which must not be modified afterward
+     * @return completes once the chunk is loaded, with true if it was the last; fails if the
+     *     snapshot is corrupt or does not fit on the disk
      */
     Future<Boolean> chunk(byte[] bytes);
 
     /**
-     * Installs the snapshot, after its last chunk.
+     * Installs the snapshot after its last chunk has been loaded.
      *
-     * @return whether the snapshot was installed; false when this member no longer needs it
+     * @return whether the snapshot was installed; false if this member no longer needs it
      */
     Future<Boolean> install();
 
     /**
-     * Keeps what was received for some time, because the stream has broken and another one may
-     * resume it. No effect after {@link #install}.
+     * Keeps the received data for a while after the stream breaks, so that a new stream can resume
+     * the transfer. Has no effect after {@link #install}.
      */
     void suspend();
 
-    /** Deletes what was received. No effect after {@link #install}. */
+    /** Deletes the received data. Has no effect after {@link #install}. */
     void abandon();
   }
 }

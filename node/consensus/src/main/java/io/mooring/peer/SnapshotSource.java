@@ -5,32 +5,32 @@ import io.mooring.raft.core.SnapshotMetadata;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
-/** Provides snapshots of this member's state for other members. Called on the peer loop. */
+/** Provides snapshots of this member's state to send to peers. Called on the peer event loop. */
 public interface SnapshotSource {
 
   /**
    * Takes a snapshot of the current state.
    *
-   * @param caller loop on which the futures complete
+   * @param caller the event loop on which the futures complete
    */
   Future<Opened> open(Loop caller);
 
-  /** Called when a member has refused a snapshot, perhaps because it has found damage in it. */
+  /** Called when a peer rejects a snapshot, possibly because it found corruption. */
   default void refused() {}
 
-  /** A snapshot that is being sent. It uses heap and disk of this member until it is closed. */
+  /** An outgoing snapshot. It uses heap and disk space on this member until it is closed. */
   interface Opened extends AutoCloseable {
 
-    /** The log position and the configuration that the snapshot includes. */
+    /** Returns the snapshot's log position and Raft configuration. */
     SnapshotMetadata metadata();
 
-    /** A lower bound of the snapshot's size. */
+    /** Returns a lower bound on the snapshot's size. */
     long leastBytes();
 
     /**
-     * Reads the next chunk. To be called when the one before has completed.
+     * Reads the next chunk. Call only after the previous read has completed.
      *
-     * @return the chunk, which never changes, or null after the last one
+     * @return the chunk, which is never modified, or null after the last one
      */
     Future<byte @Nullable []> next();
 

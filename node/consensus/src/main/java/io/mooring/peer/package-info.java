@@ -1,17 +1,18 @@
 /**
- * The network between members: one stream of Raft messages to every other member, the listener for
- * their streams, calls, and the transfer of whole snapshots.
+ * The peer transport: one stream of Raft messages to each other member, the endpoint that accepts
+ * their streams, gRPC calls between members, and Raft snapshot transfers. Start with {@link
+ * io.mooring.peer.PeerNetwork}.
  *
- * <p>For Raft's messages and requests on their stream it is enough that one of two members can
- * connect, see {@code PeerLink}. Any other request or a snapshot needs a connection from its
- * sender.
+ * <p>Raft messages, and the requests sent on their stream, only require that one of two members can
+ * connect to the other; see {@code PeerLink}. For any other request or a Raft snapshot, the sender
+ * must be able to connect.
  *
- * <p>The streams of Raft messages run on the event loop of Raft, see {@code FrameChannel}. They
- * enter and leave Raft through bounded mailboxes; a message that finds a mailbox full is dropped,
- * because Raft sends again whatever matters. The listeners and all calls of gRPC, that is requests
- * and snapshots, run on the peer loop. A request is sent from the loop that needs its answer.
+ * <p>Raft streams run on the Raft event loop; see {@code FrameChannel}. Messages enter and leave
+ * Raft through bounded mailboxes. If a mailbox is full, the message is dropped, since Raft resends
+ * anything that matters. The listeners, incoming gRPC calls and Raft snapshot transfers run on the
+ * peer event loop. An outgoing call is sent from the event loop that needs its response.
  *
- * <p>This package never interprets a Raft message; it only checks sender and recipient.
+ * <p>This package never interprets a Raft message; it only checks the sender and recipient.
  *
  * <p>Internal: not a supported API.
  */
