@@ -41,8 +41,8 @@ public final class ApplyMetrics {
                 (kind, durations) -> {
                   if (kind != Command.BodyCase.BODY_NOT_SET) {
                     String op = RequestMetrics.typeName(kind);
-                    all.show(List.of(durations.succeeded()), "v3", op, "true");
-                    all.show(List.of(durations.failed()), "v3", op, "false");
+                    all.show(List.of(durations.succeeded), "v3", op, "true");
+                    all.show(List.of(durations.failed), "v3", op, "false");
                   }
                 }));
     metrics.counter(

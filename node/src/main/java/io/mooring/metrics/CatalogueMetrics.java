@@ -117,14 +117,14 @@ public final class CatalogueMetrics {
         "Total number of instance probes run as leader, by result: passed, failed or skipped.",
         new String[] {"result"},
         series -> {
-          series.show(meter.passed(), "passed");
-          series.show(meter.failed(), "failed");
-          series.show(meter.skipped(), "skipped");
+          series.show(meter.passed.sum(), "passed");
+          series.show(meter.failed.sum(), "failed");
+          series.show(meter.skipped.sum(), "skipped");
         });
     metrics.counter(
         "mooring_health_probes_overruled_total",
         "Total number of probes that failed on the leader but passed on a second member.",
-        meter::overruled);
+        meter.overruled::sum);
     metrics.gauge(
         "mooring_health_checks_held",
         "Number of unresponsive health checks that the expiry guard is keeping from turning"

@@ -22,7 +22,7 @@ public final class DnsMetrics {
     metrics.counter(
         "mooring_dns_truncated_total",
         "Total number of DNS responses truncated because of their size.",
-        meter::truncated);
+        meter.truncated::sum);
     metrics.gauge(
         "mooring_dns_connections", "Number of open DNS connections over TCP.", meter::connections);
     metrics.gauge(

@@ -32,7 +32,7 @@ public final class HttpMetrics {
         series ->
             traffic.forEachDuration(
                 (kind, durations) ->
-                    series.show(List.of(durations.succeeded()), kind.api(), kind.type().label())));
+                    series.show(List.of(durations.succeeded), kind.api(), kind.type().label())));
     metrics.gauge(
         "mooring_http_watchers",
         "Number of open JSON API streams and waiting blocking queries.",

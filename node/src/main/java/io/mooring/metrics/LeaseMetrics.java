@@ -41,11 +41,11 @@ public final class LeaseMetrics {
     metrics.counter(
         "etcd_debugging_lease_renewed_total",
         "Total number of lease renewals processed by this member as leader.",
-        meter::renewed);
+        meter.renewed::sum);
     metrics.counter(
         "etcd_debugging_server_lease_expired_total",
         "Total number of leases expired by this member as leader.",
-        meter::expired);
+        meter.expired::sum);
     metrics.gauge(
         "mooring_leases_held",
         "Number of overdue leases whose expiry is being deferred by the expiry guard.",
@@ -53,7 +53,7 @@ public final class LeaseMetrics {
     metrics.counter(
         "mooring_leases_saved_total",
         "Total number of leases renewed while their expiry was deferred.",
-        meter::saved);
+        meter.saved::sum);
     metrics.gauge(
         "mooring_leases_silent_members",
         "Number of members that the expiry guard considers unresponsive.",

@@ -38,30 +38,34 @@ public final class PeerMetrics {
       Registrar metrics, long memberId, Supplier<View> view, Map<Long, PeerMeter> meters) {
     PeerMetrics peers = new PeerMetrics(metrics, view, meters);
     peers.messages();
-    peers.snapshots("send", "sent to", TO, PeerMeter::snapshotsSent);
-    peers.snapshots("receive", "received from", FROM, PeerMeter::snapshotsReceived);
+    peers.snapshots("send", "sent to", TO, meter -> meter.snapshotsSent);
+    peers.snapshots("receive", "received from", FROM, meter -> meter.snapshotsReceived);
     peers.links(hex(memberId));
   }
 
   private void messages() {
-    counters("sent_bytes", "Total bytes sent to peers.", TO, PeerMeter::sentBytes);
+    counters("sent_bytes", "Total bytes sent to peers.", TO, meter -> meter.sentBytes.sum());
     counters(
         "sent_failures",
         "Total number of outgoing peer messages dropped.",
         TO,
-        PeerMeter::sentFailures);
-    counters("received_bytes", "Total bytes received from peers.", FROM, PeerMeter::receivedBytes);
+        meter -> meter.sentFailures.sum());
+    counters(
+        "received_bytes",
+        "Total bytes received from peers.",
+        FROM,
+        meter -> meter.receivedBytes.sum());
     counters(
         "received_failures",
         "Total number of incoming peer messages dropped.",
         FROM,
-        PeerMeter::receivedFailures);
+        meter -> meter.receivedFailures.sum());
     metrics.histograms(
         "etcd_network_peer_round_trip_time_seconds",
         "Round-trip time between peers.",
         Registrar.SECONDS,
         TO,
-        all -> each((to, meter) -> all.show(List.of(meter.roundTripsNs()), to)));
+        all -> each((to, meter) -> all.show(List.of(meter.roundTripsNs), to)));
   }
 
   private void links(String local) {
@@ -69,7 +73,7 @@ public final class PeerMetrics {
         "etcd_network_disconnected_peers_total",
         "Total number of peer connections lost.",
         BOTH,
-        series -> each((remote, meter) -> series.show(meter.disconnects(), local, remote)));
+        series -> each((remote, meter) -> series.show(meter.disconnects.sum(), local, remote)));
     metrics.gauges(
         "etcd_network_active_peers",
         "Number of active peer connections.",
@@ -97,12 +101,12 @@ public final class PeerMetrics {
         name + "_success",
         "Total number of Raft snapshots " + doing + " peers.",
         label,
-        series -> each((id, meter) -> series.show(of.apply(meter).succeeded(), id)));
+        series -> each((id, meter) -> series.show(of.apply(meter).succeeded.sum(), id)));
     metrics.countersWithoutTotal(
         name + "_failures",
         "Total number of Raft snapshots that failed while being " + doing + " peers.",
         label,
-        series -> each((id, meter) -> series.show(of.apply(meter).failed(), id)));
+        series -> each((id, meter) -> series.show(of.apply(meter).failed.sum(), id)));
     metrics.gauges(
         name + "_inflights_total",
         "Number of Raft snapshots currently being " + doing + " peers.",
@@ -113,12 +117,12 @@ public final class PeerMetrics {
         "Time to transfer and install Raft snapshots " + doing + " peers.",
         Registrar.SECONDS,
         label,
-        all -> each((id, meter) -> all.show(List.of(of.apply(meter).durationsNs()), id)));
+        all -> each((id, meter) -> all.show(List.of(of.apply(meter).durationsNs), id)));
     metrics.counters(
         "mooring_network_snapshot_" + direction + "_bytes_total",
         "Total bytes of Raft snapshots " + doing + " peers.",
         label,
-        series -> each((id, meter) -> series.show(of.apply(meter).bytes(), id)));
+        series -> each((id, meter) -> series.show(of.apply(meter).bytes.sum(), id)));
   }
 
   private void counters(

@@ -61,14 +61,14 @@ public final class RaftMetrics {
     metrics.counter(
         "etcd_server_heartbeat_send_failures_total",
         "Total number of heartbeats sent late, usually because the leader is overloaded.",
-        meter::lateHeartbeats);
+        meter.lateHeartbeats::sum);
     metrics.counter(
         "etcd_server_slow_read_indexes_total",
         "Total number of read index requests not confirmed in time.",
-        meter::slowReads);
+        meter.slowReads::sum);
     metrics.counter(
         "etcd_server_read_indexes_failed_total",
         "Total number of read index requests that failed because the leader changed.",
-        meter::failedReads);
+        meter.failedReads::sum);
   }
 }

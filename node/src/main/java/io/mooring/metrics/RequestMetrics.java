@@ -58,14 +58,14 @@ public final class RequestMetrics {
         Registrar.SECONDS,
         new String[] {"success"},
         all -> {
-          all.show(List.of(services.scans().succeeded()), "true");
-          all.show(List.of(services.scans().failed()), "false");
+          all.show(List.of(services.scans().succeeded), "true");
+          all.show(List.of(services.scans().failed), "false");
         });
   }
 
   private static void show(Registrar.Distributions all, DurationsByResult durations, String type) {
-    all.show(List.of(durations.succeeded()), type, "true");
-    all.show(List.of(durations.failed()), type, "false");
+    all.show(List.of(durations.succeeded), type, "true");
+    all.show(List.of(durations.failed), type, "false");
   }
 
   private void results() {

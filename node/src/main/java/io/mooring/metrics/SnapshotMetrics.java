@@ -21,12 +21,12 @@ public final class SnapshotMetrics {
         "etcd_snap_db_fsync_duration_seconds",
         "Latency of syncing a received Raft snapshot to disk.",
         Registrar.SECONDS,
-        installs.syncsNs());
+        installs.syncsNs);
     metrics.histogram(
         "etcd_snap_db_save_total_duration_seconds",
         "Latency of saving a received Raft snapshot.",
         Registrar.SECONDS,
-        installs.savesNs());
+        installs.savesNs);
     unused(
         metrics,
         "etcd_snap_fsync_duration_seconds",

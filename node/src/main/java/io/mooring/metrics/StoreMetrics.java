@@ -115,22 +115,22 @@ public final class StoreMetrics {
         "etcd_mvcc_hash_duration_seconds",
         "Latency of hashing the entire store.",
         Registrar.SECONDS,
-        scans.databaseHashNs());
+        scans.databaseHashNs);
     metrics.histogram(
         "etcd_mvcc_hash_rev_duration_seconds",
         "Latency of hashing the store at a revision.",
         Registrar.SECONDS,
-        scans.keyHashNs());
+        scans.keyHashNs);
     metrics.histogram(
         "etcd_disk_backend_snapshot_duration_seconds",
         "Duration of backups streamed to clients.",
         Registrar.SECONDS,
-        scans.snapshotNs());
+        scans.snapshotNs);
     metrics.histogram(
         "etcd_disk_backend_defrag_duration_seconds",
         "Duration of defragmentations.",
         Registrar.SECONDS,
-        scans.defragmentationNs());
+        scans.defragmentationNs);
     metrics.gauge(
         "etcd_disk_defrag_inflight",
         "1 if defragmentation is in progress, otherwise 0.",

@@ -44,7 +44,7 @@ public final class WatchMetrics {
     metrics.counter(
         "etcd_debugging_mvcc_events_total",
         "Total number of events sent, counted once per watcher.",
-        () -> sum(hub -> hub.meter().events()));
+        () -> sum(hub -> hub.meter().events.sum()));
     metrics.gauge(
         "mooring_watch_queued_bytes",
         "Size of the events waiting to be dispatched to watchers.",
@@ -52,19 +52,19 @@ public final class WatchMetrics {
     histogram(
         "watch_stream_duration_seconds",
         "Time spent sending a batch of events to a watcher.",
-        WatchMeter::eventsNs);
+        meter -> meter.eventsNs);
     histogram(
         "watch_stream_duration_per_event_seconds",
         "Time spent sending events to watchers, per event.",
-        WatchMeter::perEventNs);
+        meter -> meter.perEventNs);
     histogram(
         "control_stream_duration_seconds",
         "Time spent responding to watch creation requests.",
-        WatchMeter::controlNs);
+        meter -> meter.controlNs);
     histogram(
         "progress_duration_seconds",
         "Time spent sending watch progress notifications.",
-        WatchMeter::progressNs);
+        meter -> meter.progressNs);
   }
 
   private void gauge(String name, String help, ToLongFunction<WatchHub> value) {

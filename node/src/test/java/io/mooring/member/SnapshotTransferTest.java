@@ -138,11 +138,11 @@ class SnapshotTransferTest {
     one.apply(Commands.put("after", "v"));
     two.apply(Commands.put("after", "v"));
     assertThat(two.content()).isEqualTo(one.content());
-    assertCounted(meter(one, 2).snapshotsSent());
-    assertCounted(meter(two, 1).snapshotsReceived());
+    assertCounted(meter(one, 2).snapshotsSent);
+    assertCounted(meter(two, 1).snapshotsReceived);
     assertThat(two.snapshots.meter().isInstalling()).isFalse();
-    assertThat(two.snapshots.meter().savesNs().counts()).contains(1);
-    assertThat(two.snapshots.meter().syncsNs().counts()).contains(1);
+    assertThat(two.snapshots.meter().savesNs.counts()).contains(1);
+    assertThat(two.snapshots.meter().syncsNs.counts()).contains(1);
   }
 
   private static PeerMeter meter(SnapshotMember member, long other) {
@@ -150,11 +150,11 @@ class SnapshotTransferTest {
   }
 
   private static void assertCounted(SnapshotMeter meter) {
-    assertThat(meter.succeeded()).isEqualTo(1);
-    assertThat(meter.failed()).isZero();
+    assertThat(meter.succeeded.sum()).isEqualTo(1);
+    assertThat(meter.failed.sum()).isZero();
     assertThat(meter.inFlight()).isZero();
-    assertThat(meter.bytes()).isPositive();
-    assertThat(meter.durationsNs().counts()).contains(1);
+    assertThat(meter.bytes.sum()).isPositive();
+    assertThat(meter.durationsNs.counts()).contains(1);
   }
 
   @Test
@@ -189,7 +189,7 @@ class SnapshotTransferTest {
       assertThat(two.apply.view().appliedIndex()).as("%s", damage).isZero();
       // A sender that fails looks like a broken connection; the next snapshot replaces its part.
       await().until(() -> damage == Damage.FAILS || !isLoading(two));
-      await().until(() -> meter(two, 1).snapshotsReceived().inFlight() == 0);
+      await().until(() -> meter(two, 1).snapshotsReceived.inFlight() == 0);
       assertThat(two.directories.current()).isEqualTo("engine-1");
       one.cancelSends(); // otherwise the next one is delayed after this failure
     }
@@ -217,9 +217,10 @@ class SnapshotTransferTest {
       one.sendTo(two, source);
       await().until(() -> one.ended.get() == 1);
       assertThat(two.content()).isEqualTo(one.content());
-      assertThat(meter(two, 1).snapshotsReceived().failed()).isPositive();
-      assertCounted(meter(one, 2).snapshotsSent());
-      assertThat(meter(one, 2).snapshotsSent().bytes() - source.bytes.get()).isLessThan(9_000_000);
+      assertThat(meter(two, 1).snapshotsReceived.failed.sum()).isPositive();
+      assertCounted(meter(one, 2).snapshotsSent);
+      assertThat(meter(one, 2).snapshotsSent.bytes.sum() - source.bytes.get())
+          .isLessThan(9_000_000);
     }
   }
 

@@ -7,8 +7,8 @@ package io.mooring.base;
  */
 public final class DurationsByResult {
 
-  private final Histogram succeeded;
-  private final Histogram failed;
+  public final Histogram succeeded;
+  public final Histogram failed;
 
   private DurationsByResult(long firstBoundNs, int bounds) {
     succeeded = Histogram.doubling(firstBoundNs, bounds);
@@ -27,13 +27,5 @@ public final class DurationsByResult {
 
   public void record(boolean success, long tookNs) {
     (success ? succeeded : failed).record(tookNs);
-  }
-
-  public Histogram succeeded() {
-    return succeeded;
-  }
-
-  public Histogram failed() {
-    return failed;
   }
 }

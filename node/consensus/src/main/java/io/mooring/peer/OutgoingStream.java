@@ -193,7 +193,7 @@ final class OutgoingStream implements FrameChannel.Listener {
     switch (frame.getBodyCase()) {
       case WELCOME -> welcome(frame.getWelcome());
       case PONG -> {
-        meter.roundTripsNs().record(Math.max(0, loop.nowNs() - frame.getPong()));
+        meter.roundTripsNs.record(Math.max(0, loop.nowNs() - frame.getPong()));
         liveness.reset();
         if (frame.getPong() == pingNs) {
           deliveredBytes = Math.max(deliveredBytes, pingOffset);

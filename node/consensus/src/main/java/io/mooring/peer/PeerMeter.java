@@ -12,59 +12,35 @@ public final class PeerMeter {
   private static final long FIRST_ROUND_TRIP_BOUND_NS = 100_000;
   private static final int ROUND_TRIP_BOUNDS = 16;
 
-  final LongAdder sentBytes = new LongAdder();
-  final LongAdder sentFailures = new LongAdder();
-  final LongAdder receivedBytes = new LongAdder();
-  final LongAdder receivedFailures = new LongAdder();
-  final LongAdder disconnects = new LongAdder();
-  private final Histogram roundTripsNs =
+  /** Bytes of Raft messages written to the stream. */
+  public final LongAdder sentBytes = new LongAdder();
+
+  /** Raft messages dropped because the stream was down or its outbox full. */
+  public final LongAdder sentFailures = new LongAdder();
+
+  /** Approximate bytes of the Raft messages received. */
+  public final LongAdder receivedBytes = new LongAdder();
+
+  /** Received messages that were dropped: malformed, for another member, or the inbox was full. */
+  public final LongAdder receivedFailures = new LongAdder();
+
+  /** Number of times that an open stream broke. */
+  public final LongAdder disconnects = new LongAdder();
+
+  /** Round trips of pings. */
+  public final Histogram roundTripsNs =
       Histogram.doubling(FIRST_ROUND_TRIP_BOUND_NS, ROUND_TRIP_BOUNDS);
-  private final SnapshotMeter snapshotsSent = new SnapshotMeter();
-  private final SnapshotMeter snapshotsReceived = new SnapshotMeter();
+
+  /** Snapshots sent to the member. */
+  public final SnapshotMeter snapshotsSent = new SnapshotMeter();
+
+  /** Snapshots received from the member. */
+  public final SnapshotMeter snapshotsReceived = new SnapshotMeter();
+
   private final BooleanSupplier active;
 
   PeerMeter(BooleanSupplier active) {
     this.active = active;
-  }
-
-  /** Bytes of Raft messages written to the stream. */
-  public long sentBytes() {
-    return sentBytes.sum();
-  }
-
-  /** Raft messages dropped because the stream was down or its outbox full. */
-  public long sentFailures() {
-    return sentFailures.sum();
-  }
-
-  /** Approximate bytes of the Raft messages received. */
-  public long receivedBytes() {
-    return receivedBytes.sum();
-  }
-
-  /** Received messages that were dropped: malformed, for another member, or the inbox was full. */
-  public long receivedFailures() {
-    return receivedFailures.sum();
-  }
-
-  /** Number of times that an open stream broke. */
-  public long disconnects() {
-    return disconnects.sum();
-  }
-
-  /** Round trips of pings. */
-  public Histogram roundTripsNs() {
-    return roundTripsNs;
-  }
-
-  /** Snapshots sent to the member. */
-  public SnapshotMeter snapshotsSent() {
-    return snapshotsSent;
-  }
-
-  /** Snapshots received from the member. */
-  public SnapshotMeter snapshotsReceived() {
-    return snapshotsReceived;
   }
 
   /** Whether messages travel to the member and back. */
@@ -79,11 +55,20 @@ public final class PeerMeter {
     private static final int DURATION_BOUNDS = 10;
 
     private final AtomicInteger inFlight = new AtomicInteger();
-    private final LongAdder succeeded = new LongAdder();
-    private final LongAdder failed = new LongAdder();
-    private final LongAdder bytes = new LongAdder();
-    private final Histogram durationsNs =
+
+    /** Transfers whose snapshot was installed. */
+    public final LongAdder succeeded = new LongAdder();
+
+    /** Transfers that were refused, broke off, or were canceled. */
+    public final LongAdder failed = new LongAdder();
+
+    /** Bytes of all transfers, failed ones included. */
+    public final LongAdder bytes = new LongAdder();
+
+    /** Durations of successful transfers, until the snapshot was installed. */
+    public final Histogram durationsNs =
         Histogram.doubling(FIRST_DURATION_BOUND_NS, DURATION_BOUNDS);
+
     private volatile long bytesBeforeLatest;
 
     SnapshotMeter() {}
@@ -92,10 +77,6 @@ public final class PeerMeter {
     void started() {
       bytesBeforeLatest = bytes.sum();
       inFlight.incrementAndGet();
-    }
-
-    void transferred(int chunkBytes) {
-      bytes.add(chunkBytes);
     }
 
     /**
@@ -118,30 +99,10 @@ public final class PeerMeter {
       return inFlight.get();
     }
 
-    /** Transfers whose snapshot was installed. */
-    public long succeeded() {
-      return succeeded.sum();
-    }
-
-    /** Transfers that were refused, broke off, or were canceled. */
-    public long failed() {
-      return failed.sum();
-    }
-
-    /** Bytes of all transfers, failed ones included. */
-    public long bytes() {
-      return bytes.sum();
-    }
-
     /** Bytes since the latest transfer began. */
     public long latestBytes() {
       long before = bytesBeforeLatest; // first, so that the difference is never negative
       return bytes.sum() - before;
-    }
-
-    /** Durations of successful transfers, until the snapshot was installed. */
-    public Histogram durationsNs() {
-      return durationsNs;
     }
   }
 }

@@ -124,7 +124,7 @@ final class SnapshotReceiver {
       return;
     }
     startedNs = loop.nowNs();
-    meter = network.meter(memberId).snapshotsReceived();
+    meter = network.meter(memberId).snapshotsReceived;
     meter.started();
     LOG.info(
         "receiving a Raft snapshot from member {} at {}, starting with chunk {}",
@@ -148,7 +148,7 @@ final class SnapshotReceiver {
       return;
     }
     if (meter != null) {
-      meter.transferred(bytes.length);
+      meter.bytes.add(bytes.length);
     }
     into.chunk(bytes)
         .onSuccess(last -> loaded(into, last))

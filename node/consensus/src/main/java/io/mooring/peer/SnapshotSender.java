@@ -198,7 +198,7 @@ final class SnapshotSender {
     Transfer(Request request) {
       this.request = request;
       this.name = network.name(request.memberId);
-      this.meter = network.meter(request.memberId).snapshotsSent();
+      this.meter = network.meter(request.memberId).snapshotsSent;
     }
 
     void start() {
@@ -398,7 +398,7 @@ final class SnapshotSender {
           byte[] chunk = window.poll();
           if (chunk != null) {
             sentBytes += chunk.length;
-            meter.transferred(chunk.length);
+            meter.bytes.add(chunk.length);
             write(to, TransferFrame.newBuilder().setChunk(UnsafeByteOperations.unsafeWrap(chunk)));
           } else if (lastChunkRead) {
             endSent = true;

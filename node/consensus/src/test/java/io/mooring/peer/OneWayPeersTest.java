@@ -171,12 +171,12 @@ class OneWayPeersTest {
   private void assertRefusedForItsCertificate(Peer one, Peer two) {
     awaitWarning("from member 1: it presented no certificate for a host in its peer URLs");
     awaitWarning("member 2 cannot reach this member");
-    long dropped = two.network.meters().get(1L).sentFailures();
+    long dropped = two.network.meters().get(1L).sentFailures.sum();
     await()
         .until(
             () -> {
               two.send(new Message.TimeoutNow(2, 1, 3));
-              return two.network.meters().get(1L).sentFailures() > dropped;
+              return two.network.meters().get(1L).sentFailures.sum() > dropped;
             });
     assertThat(two.network.connectedForNs(1)).isNegative();
     assertThat(one.received).isEmpty();

@@ -114,11 +114,11 @@ class SnapshotStreamTest {
     await().until(() -> ended.get() == 1);
     assertThat(sink.chunks.get()).isEqualTo(1);
     await().until(() -> sink.abandoned.get() == 1);
-    SnapshotMeter sent = meter(one, 2).snapshotsSent();
-    assertThat(sent.failed()).isEqualTo(1);
+    SnapshotMeter sent = meter(one, 2).snapshotsSent;
+    assertThat(sent.failed.sum()).isEqualTo(1);
     assertThat(sent.inFlight()).isZero();
-    assertThat(sent.bytes()).isPositive();
-    await().until(() -> meter(two, 1).snapshotsReceived().failed() == 1);
+    assertThat(sent.bytes.sum()).isPositive();
+    await().until(() -> meter(two, 1).snapshotsReceived.failed.sum() == 1);
   }
 
   /**
@@ -131,12 +131,12 @@ class SnapshotStreamTest {
     AtomicInteger ended = new AtomicInteger();
     one.network.sendSnapshot(2, 3, new Endless(), ended::incrementAndGet);
     await().until(() -> sink.chunks.get() > 0);
-    SnapshotMeter sent = meter(one, 2).snapshotsSent();
+    SnapshotMeter sent = meter(one, 2).snapshotsSent;
     assertThat(sent.inFlight()).isEqualTo(1);
     one.network.cancelSnapshots("no leader");
     await().until(() -> sink.abandoned.get() == 1);
     assertThat(sent.inFlight()).isZero();
-    assertThat(sent.failed()).isEqualTo(1);
+    assertThat(sent.failed.sum()).isEqualTo(1);
     await().during(Duration.ofMillis(600)).until(() -> ended.get() == 0);
   }
 
@@ -181,7 +181,7 @@ class SnapshotStreamTest {
 
   private void afterFailure(Runnable action) {
     PeerMeter meter = one.network.meters().get(2L);
-    if (meter != null && meter.snapshotsSent().failed() > 0) {
+    if (meter != null && meter.snapshotsSent.failed.sum() > 0) {
       action.run();
     } else {
       one.peerLoop.timer(1_000_000, () -> afterFailure(action));
@@ -199,7 +199,7 @@ class SnapshotStreamTest {
     await().until(() -> sink.chunks.get() > sink.loadedChunks);
     two.stopListening();
     await().until(() -> ended.get() == 1);
-    assertThat(meter(one, 2).snapshotsSent().inFlight()).isZero();
+    assertThat(meter(one, 2).snapshotsSent.inFlight()).isZero();
   }
 
   @Test

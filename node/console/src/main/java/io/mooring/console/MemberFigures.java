@@ -153,11 +153,11 @@ public record MemberFigures(
       if (peer == null) {
         continue;
       }
-      roundTrips.put(id, durations(peer.roundTripsNs()));
-      if (peer.snapshotsSent().inFlight() > 0) {
-        sending.add(new JsonObject().put("to", id).put("sent", peer.snapshotsSent().latestBytes()));
+      roundTrips.put(id, durations(peer.roundTripsNs));
+      if (peer.snapshotsSent.inFlight() > 0) {
+        sending.add(new JsonObject().put("to", id).put("sent", peer.snapshotsSent.latestBytes()));
       }
-      receiving |= peer.snapshotsReceived().inFlight() > 0;
+      receiving |= peer.snapshotsReceived.inFlight() > 0;
     }
     figures
         .put("matchIndexes", matches)

@@ -130,11 +130,11 @@ public final class Traffic {
    * has no upper bound.
    */
   private static JsonObject succeeded(List<DurationsByResult> all) {
-    long[] boundsNs = all.get(0).succeeded().upperBounds();
+    long[] boundsNs = all.get(0).succeeded.upperBounds();
     long[] counts = new long[boundsNs.length + 1];
     long sumNs = 0;
     for (DurationsByResult durations : all) {
-      Histogram histogram = durations.succeeded();
+      Histogram histogram = durations.succeeded;
       long[] more = histogram.counts();
       Arrays.setAll(counts, i -> counts[i] + more[i]);
       sumNs += histogram.sum();

@@ -5,33 +5,20 @@ import java.util.concurrent.atomic.LongAdder;
 /** A member's health check metrics. One thread writes, and any thread may read. */
 public final class CheckMeter {
 
-  final LongAdder passed = new LongAdder();
-  final LongAdder failed = new LongAdder();
-  final LongAdder skipped = new LongAdder();
-  final LongAdder overruled = new LongAdder();
-  volatile long delayNs;
-  volatile int held;
-
-  public long passed() {
-    return passed.sum();
-  }
-
-  public long failed() {
-    return failed.sum();
-  }
+  public final LongAdder passed = new LongAdder();
+  public final LongAdder failed = new LongAdder();
 
   /**
-   * Returns the number of probes that were forbidden or could not be run, plus failures that no
-   * other member could confirm.
+   * The number of probes that were forbidden or could not be run, plus failures that no other
+   * member could confirm.
    */
-  public long skipped() {
-    return skipped.sum();
-  }
+  public final LongAdder skipped = new LongAdder();
 
-  /** Returns the number of probes that failed on this member but passed on another. */
-  public long overruled() {
-    return overruled.sum();
-  }
+  /** The number of probes that failed on this member but passed on another. */
+  public final LongAdder overruled = new LongAdder();
+
+  volatile long delayNs;
+  volatile int held;
 
   /**
    * Returns the number of checks that the expiry guard is currently keeping from becoming critical.

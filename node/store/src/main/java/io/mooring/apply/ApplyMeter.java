@@ -102,7 +102,7 @@ public final class ApplyMeter {
 
   /** Returns the total time that this member has spent applying lease expirations. */
   public long expiryNs() {
-    return durations(Command.BodyCase.EXPIRE_LEASES).succeeded().sum();
+    return durations(Command.BodyCase.EXPIRE_LEASES).succeeded.sum();
   }
 
   /** Returns the number of commands that took longer than {@link ApplyDriver.Settings#slowNs}. */

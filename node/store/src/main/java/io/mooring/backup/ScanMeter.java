@@ -8,10 +8,18 @@ public final class ScanMeter {
 
   private static final long FIRST_BOUND_NS = 10_000_000;
 
-  private final Histogram keyHashNs = Histogram.doubling(FIRST_BOUND_NS, 15);
-  private final Histogram databaseHashNs = Histogram.doubling(FIRST_BOUND_NS, 15);
-  private final Histogram snapshotNs = Histogram.doubling(FIRST_BOUND_NS, 17);
-  private final Histogram defragmentationNs = Histogram.doubling(10 * FIRST_BOUND_NS, 13);
+  /** Computations of HashKV. */
+  public final Histogram keyHashNs = Histogram.doubling(FIRST_BOUND_NS, 15);
+
+  /** Computations of Hash. */
+  public final Histogram databaseHashNs = Histogram.doubling(FIRST_BOUND_NS, 15);
+
+  /** Snapshots that clients took whole, from the call to the last message. */
+  public final Histogram snapshotNs = Histogram.doubling(FIRST_BOUND_NS, 17);
+
+  /** Defragmentations that have succeeded. */
+  public final Histogram defragmentationNs = Histogram.doubling(10 * FIRST_BOUND_NS, 13);
+
   private final AtomicInteger defragmentations = new AtomicInteger();
 
   private volatile long lastBackupUnixSeconds;
@@ -31,11 +39,6 @@ public final class ScanMeter {
     return defragmentations.get() > 0;
   }
 
-  /** Defragmentations that have succeeded. */
-  public Histogram defragmentationNs() {
-    return defragmentationNs;
-  }
-
   /** Records that a client has been sent a whole snapshot, which was up to date at this time. */
   public void recordBackup(long unixSeconds) {
     lastBackupUnixSeconds = unixSeconds;
@@ -44,20 +47,5 @@ public final class ScanMeter {
   /** The time of the last backup that was up to date; 0 if there has been none since the start. */
   public long lastBackupUnixSeconds() {
     return lastBackupUnixSeconds;
-  }
-
-  /** Computations of HashKV. */
-  public Histogram keyHashNs() {
-    return keyHashNs;
-  }
-
-  /** Computations of Hash. */
-  public Histogram databaseHashNs() {
-    return databaseHashNs;
-  }
-
-  /** Snapshots that clients took whole, from the call to the last message. */
-  public Histogram snapshotNs() {
-    return snapshotNs;
   }
 }

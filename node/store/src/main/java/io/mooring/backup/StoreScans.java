@@ -109,7 +109,7 @@ public final class StoreScans {
     KvHash.Scan scan = new KvHash.Scan(history, atRevision, memoryBytes, directory);
     long beganNs = loop.nowNs();
     return run(loop, ended, history::extend, scan::next, scan::close)
-        .onSuccess(done -> meter.keyHashNs().record(loop.nowNs() - beganNs));
+        .onSuccess(done -> meter.keyHashNs.record(loop.nowNs() - beganNs));
   }
 
   /**
@@ -128,7 +128,7 @@ public final class StoreScans {
     DatabaseHash hash = new DatabaseHash(database);
     long beganNs = loop.nowNs();
     return run(loop, ended, history::extend, hash::next, database::close)
-        .onSuccess(done -> meter.databaseHashNs().record(loop.nowNs() - beganNs));
+        .onSuccess(done -> meter.databaseHashNs.record(loop.nowNs() - beganNs));
   }
 
   /**
@@ -159,7 +159,7 @@ public final class StoreScans {
         .map(
             ready ->
                 new OutgoingDatabase(
-                    loop, readers, ready, () -> meter.snapshotNs().record(loop.nowNs() - beganNs)))
+                    loop, readers, ready, () -> meter.snapshotNs.record(loop.nowNs() - beganNs)))
         .onFailure(cause -> close(loop, readers, stream::close));
   }
 

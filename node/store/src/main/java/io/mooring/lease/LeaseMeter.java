@@ -5,11 +5,14 @@ import java.util.concurrent.atomic.LongAdder;
 /** Counts renewals and expiries of leases while this member leads. Any thread may read it. */
 public final class LeaseMeter {
 
-  final LongAdder renewed = new LongAdder();
-  final LongAdder expired = new LongAdder();
+  /** The number of renewals granted. */
+  public final LongAdder renewed = new LongAdder();
 
-  /** Late renewals that saved a lease. */
-  final LongAdder saved = new LongAdder();
+  /** The number of leases that expired and have been revoked. */
+  public final LongAdder expired = new LongAdder();
+
+  /** The number of held leases that were renewed after all. */
+  public final LongAdder saved = new LongAdder();
 
   /** Leases that have not been renewed in time, while their expiry is held. */
   volatile int held;
@@ -19,23 +22,8 @@ public final class LeaseMeter {
 
   LeaseMeter() {}
 
-  /** Returns the number of renewals granted. */
-  public long renewed() {
-    return renewed.sum();
-  }
-
-  /** Returns the number of leases that expired and have been revoked. */
-  public long expired() {
-    return expired.sum();
-  }
-
   /** Returns the number of leases that are held now, or will be held soon. */
   public int held() {
     return held;
-  }
-
-  /** Returns the number of held leases that were renewed after all. */
-  public long saved() {
-    return saved.sum();
   }
 }

@@ -11,36 +11,19 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class RaftMeter {
 
-  private final LongAdder slowReads = new LongAdder();
-  private final LongAdder failedReads = new LongAdder();
-  private final LongAdder lateHeartbeats = new LongAdder();
+  /** ReadIndex rounds that timed out, or were confirmed only after a retry. */
+  public final LongAdder slowReads = new LongAdder();
+
+  /** ReadIndex rounds that failed because the leader changed. */
+  public final LongAdder failedReads = new LongAdder();
+
+  /** Heartbeats that this leader sent more than two intervals after the previous one. */
+  public final LongAdder lateHeartbeats = new LongAdder();
+
   private boolean wasLeader;
   private long lastTickNs;
 
   RaftMeter() {}
-
-  /** ReadIndex rounds that timed out, or were confirmed only after a retry. */
-  public long slowReads() {
-    return slowReads.sum();
-  }
-
-  /** ReadIndex rounds that failed because the leader changed. */
-  public long failedReads() {
-    return failedReads.sum();
-  }
-
-  /** Heartbeats that this leader sent more than two intervals after the previous one. */
-  public long lateHeartbeats() {
-    return lateHeartbeats.sum();
-  }
-
-  void slowRead() {
-    slowReads.increment();
-  }
-
-  void failedRead() {
-    failedReads.increment();
-  }
 
   /**
    * Records a tick, on which a leader sends a heartbeat to every other member.

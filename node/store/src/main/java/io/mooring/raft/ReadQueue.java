@@ -153,7 +153,7 @@ final class ReadQueue {
    */
   void leaderChanged() {
     if (hasUnconfirmedReads()) {
-      meter.failedRead();
+      meter.failedReads.increment();
     }
     probeWanted |= !rounds.isEmpty();
     rounds.forEach(lost -> fail(lost.reads, EtcdError.LEADER_CHANGED));
@@ -166,14 +166,14 @@ final class ReadQueue {
    */
   void confirmed(ReadState answer, long term) {
     if (!isOpen(answer.context())) {
-      meter.slowRead();
+      meter.slowReads.increment();
       return;
     }
     Round round;
     do {
       round = rounds.remove();
       if (round.context == answer.context() && !rounds.isEmpty() && !round.reads.isEmpty()) {
-        meter.slowRead(); // the round had already been retried
+        meter.slowReads.increment(); // the round had already been retried
       }
       round.reads.removeIf(this::skipsApply);
       if (!round.reads.isEmpty()) {
@@ -219,7 +219,7 @@ final class ReadQueue {
       slow |= expire(round.reads, nowNs);
     }
     if (slow) {
-      meter.slowRead();
+      meter.slowReads.increment();
     }
     for (Confirmed each : confirmed) {
       expire(each.reads, nowNs);

@@ -286,9 +286,9 @@ final class IncomingSnapshot implements SnapshotSink {
       long durableIndex = engine.sync();
       Check.that(
           durableIndex == received.index(), "a loaded snapshot is not durable (R24)", durableIndex);
-      meter.syncsNs().record(work.nowNs() - syncNs);
+      meter.syncsNs.record(work.nowNs() - syncNs);
       verifier = new StoreVerifier(engine);
-      meter.savesNs().record(work.nowNs() - startedNs);
+      meter.savesNs.record(work.nowNs() - startedNs);
       durable = true;
     }
 

@@ -11,8 +11,11 @@ public final class InstallMeter {
   private static final long FIRST_SAVE_BOUND_NS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int SAVE_BOUNDS = 10;
 
-  private final Histogram syncsNs = Histogram.doubling(FIRST_SYNC_BOUND_NS, SYNC_BOUNDS);
-  private final Histogram savesNs = Histogram.doubling(FIRST_SAVE_BOUND_NS, SAVE_BOUNDS);
+  /** Durations of the fsync after a snapshot's last chunk. */
+  public final Histogram syncsNs = Histogram.doubling(FIRST_SYNC_BOUND_NS, SYNC_BOUNDS);
+
+  /** Durations from the first chunk of a snapshot until it was durable. */
+  public final Histogram savesNs = Histogram.doubling(FIRST_SAVE_BOUND_NS, SAVE_BOUNDS);
 
   /** Written on the transfer loop. */
   private volatile boolean installing;
@@ -26,15 +29,5 @@ public final class InstallMeter {
   /** Returns whether a complete snapshot is being installed. */
   public boolean isInstalling() {
     return installing;
-  }
-
-  /** Durations of the fsync after a snapshot's last chunk. */
-  public Histogram syncsNs() {
-    return syncsNs;
-  }
-
-  /** Durations from the first chunk of a snapshot until it was durable. */
-  public Histogram savesNs() {
-    return savesNs;
   }
 }

@@ -80,7 +80,7 @@ public final class WatchSession {
     hub.watcherCreated(watcher);
     long startedNs = hub.loop().nowNs();
     outbox.write(responses.created(current, id));
-    hub.meter().controlSent(hub.loop().nowNs() - startedNs);
+    hub.meter().controlNs.record(hub.loop().nowNs() - startedNs);
     long compactRevision = hub.compactRevision();
     if (watcher.minRevision() < compactRevision) {
       cancelCompacted(watcher, compactRevision);
@@ -191,7 +191,7 @@ public final class WatchSession {
   private void writeProgress(long watchId) {
     long startedNs = hub.loop().nowNs();
     outbox.write(responses.progress(hub.revision(), watchId));
-    hub.meter().progressSent(hub.loop().nowNs() - startedNs);
+    hub.meter().progressNs.record(hub.loop().nowNs() - startedNs);
   }
 
   private boolean allUpToDate() {

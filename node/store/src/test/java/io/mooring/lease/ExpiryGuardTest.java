@@ -140,7 +140,7 @@ class ExpiryGuardTest {
     run(NONE, 100);
     assertThat(world.expired).isEmpty();
     assertThat(leases().meter().held()).isZero();
-    assertThat(leases().meter().saved()).isEqualTo(2 * INSTANCES);
+    assertThat(leases().meter().saved.sum()).isEqualTo(2 * INSTANCES);
   }
 
   @ParameterizedTest

@@ -38,7 +38,7 @@ class LeaseStormTest {
     assertThat(world.expired).hasSize(LEASES);
     assertThat(world.proposals)
         .allMatch(command -> command.getExpireLeases().getIdsCount() <= timing.batchLeases());
-    assertThat(member.expiry.meter().expired()).isEqualTo(LEASES);
+    assertThat(member.expiry.meter().expired.sum()).isEqualTo(LEASES);
   }
 
   /** Leases have from one key to thousands, so the time that they take differs as much. */

@@ -121,7 +121,7 @@ class OutageGraceTest {
     assertThat(leases().meter().held()).isEqualTo(2);
     renew(INSTANCE, OTHER_INSTANCE);
     assertThat(leases().meter().held()).isZero();
-    assertThat(leases().meter().saved()).isEqualTo(2);
+    assertThat(leases().meter().saved.sum()).isEqualTo(2);
   }
 
   @Test

@@ -73,11 +73,11 @@ class RaftMeterTest {
     Reply<View> first = read(7 * SECOND_NS, EtcdError.TIMEOUT);
     reads.begin(core, 0);
     reads.expire(6 * SECOND_NS);
-    assertThat(meter.slowReads()).isZero();
+    assertThat(meter.slowReads.sum()).isZero();
     reads.expire(7 * SECOND_NS);
     assertThat(error(first)).isEqualTo(EtcdError.TIMEOUT);
-    assertThat(meter.slowReads()).isOne();
-    assertThat(meter.failedReads()).isZero();
+    assertThat(meter.slowReads.sum()).isOne();
+    assertThat(meter.failedReads.sum()).isZero();
   }
 
   @Test
@@ -85,7 +85,7 @@ class RaftMeterTest {
     Reply<View> soon = read(SECOND_NS, EtcdError.DEADLINE_EXCEEDED);
     reads.expire(7 * SECOND_NS);
     assertThat(error(soon)).isEqualTo(EtcdError.DEADLINE_EXCEEDED);
-    assertThat(meter.slowReads()).isZero();
+    assertThat(meter.slowReads.sum()).isZero();
   }
 
   @Test
@@ -95,9 +95,9 @@ class RaftMeterTest {
     reads.begin(core, 0);
     reads.begin(core, SECOND_NS);
     reads.confirmed(new ReadState(1, 5, 0), 1);
-    assertThat(meter.slowReads()).isOne();
+    assertThat(meter.slowReads.sum()).isOne();
     reads.confirmed(new ReadState(2, 5, 0), 1);
-    assertThat(meter.slowReads()).isOne();
+    assertThat(meter.slowReads.sum()).isOne();
   }
 
   @Test
@@ -105,12 +105,12 @@ class RaftMeterTest {
     followTwo();
     Reply<View> read = read(7 * SECOND_NS, EtcdError.TIMEOUT);
     reads.leaderChanged();
-    assertThat(meter.failedReads()).as("no round was in progress").isZero();
+    assertThat(meter.failedReads.sum()).as("no round was in progress").isZero();
     reads.begin(core, 0);
     reads.leaderChanged();
     assertThat(error(read)).isEqualTo(EtcdError.LEADER_CHANGED);
-    assertThat(meter.failedReads()).isOne();
-    assertThat(meter.slowReads()).isZero();
+    assertThat(meter.failedReads.sum()).isOne();
+    assertThat(meter.slowReads.sum()).isZero();
   }
 
   @Test
@@ -118,10 +118,10 @@ class RaftMeterTest {
     meter.ticked(Role.Kind.FOLLOWER, THREE, 0, 100);
     meter.ticked(Role.Kind.LEADER, THREE, 300, 100);
     meter.ticked(Role.Kind.LEADER, THREE, 500, 100);
-    assertThat(meter.lateHeartbeats()).isZero();
+    assertThat(meter.lateHeartbeats.sum()).isZero();
     meter.ticked(Role.Kind.LEADER, THREE, 701, 100);
-    assertThat(meter.lateHeartbeats()).isEqualTo(2);
+    assertThat(meter.lateHeartbeats.sum()).isEqualTo(2);
     meter.ticked(Role.Kind.FOLLOWER, THREE, 1_500, 100);
-    assertThat(meter.lateHeartbeats()).isEqualTo(2);
+    assertThat(meter.lateHeartbeats.sum()).isEqualTo(2);
   }
 }

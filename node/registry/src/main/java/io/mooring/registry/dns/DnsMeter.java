@@ -10,7 +10,10 @@ public final class DnsMeter {
   final LongAdder malformed = new LongAdder();
   final LongAdder rateLimited = new LongAdder();
   final LongAdder overloaded = new LongAdder();
-  final LongAdder truncated = new LongAdder();
+
+  /** The number of responses that were truncated because the records did not fit. */
+  public final LongAdder truncated = new LongAdder();
+
   volatile int connections;
   volatile int collisions;
 
@@ -36,11 +39,6 @@ public final class DnsMeter {
     action.accept("malformed", malformed.sum());
     action.accept("rate_limit", rateLimited.sum());
     action.accept("overload", overloaded.sum());
-  }
-
-  /** Returns the number of responses that were truncated because the records did not fit. */
-  public long truncated() {
-    return truncated.sum();
   }
 
   /** Returns the number of open TCP connections. */

@@ -128,7 +128,7 @@ class ResponderTest {
     assertThat(response.getHeader().getFlag(Flags.TC)).isTrue();
     assertThat(response.getSection(Section.ANSWER)).hasSize(records).doesNotHaveDuplicates();
     assertThat(response.getOPT() == null).isEqualTo(offered < 0);
-    assertThat(dns.meter.truncated()).isOne();
+    assertThat(dns.meter.truncated.sum()).isOne();
     assertThat(dns.answers(MANY, A)).hasSize(100).doesNotHaveDuplicates();
   }
 
@@ -138,7 +138,7 @@ class ResponderTest {
     Message response = dns.ask(MANY, SRV);
     assertThat(response.getSection(Section.ANSWER)).hasSize(1_597);
     assertThat(response.getHeader().getFlag(Flags.TC)).isFalse();
-    assertThat(dns.meter.truncated()).isOne();
+    assertThat(dns.meter.truncated.sum()).isOne();
   }
 
   @Test
