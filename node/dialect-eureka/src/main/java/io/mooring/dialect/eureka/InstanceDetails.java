@@ -62,7 +62,7 @@ record InstanceDetails(
 
     private static Summary parse(JsonObject json) {
       InstanceDetails details = InstanceDetails.parse(json);
-      Fields lease = Fields.tolerant(details.fields, Fields.Names.EXACT).object("leaseInfo");
+      Fields lease = Fields.tolerant(details.fields).object("leaseInfo");
       long interval =
           lease.number(
               "renewalIntervalInSecs", 1, Integer.MAX_VALUE, Registration.DEFAULT_INTERVAL_SECONDS);
@@ -93,7 +93,7 @@ record InstanceDetails(
    * Ignores malformed fields, because any client with write permission may have written the value.
    */
   private static InstanceDetails parse(JsonObject json) {
-    Fields stored = Fields.tolerant(json, Fields.Names.EXACT);
+    Fields stored = Fields.tolerant(json);
     return new InstanceDetails(
         stored.object("fields").json(),
         InstanceStatus.orUnknown(stored.value("own")),

@@ -169,8 +169,7 @@ final class ServiceRecords {
     if (joined == null) {
       return Stream.empty();
     }
-    List<String> exact =
-        Fields.tolerant(instance.origin().details(), Fields.Names.EXACT).texts(TAGS);
+    List<String> exact = Fields.tolerant(instance.origin().details()).texts(TAGS);
     Stream<String> others =
         joined.equals(String.join(",", exact)) ? Stream.empty() : Stream.of(joined.split(","));
     return Stream.concat(exact.stream(), others).map(tag -> tag.toLowerCase(Locale.ROOT));

@@ -27,10 +27,8 @@ public class Fields {
    */
   public enum Names {
     EXACT,
-    /** Case-insensitive, like Go's JSON decoder. */
-    ANY_CASE,
     /**
-     * Like {@link #ANY_CASE}, but also ignores underscores, so {@code check_id} matches {@code
+     * Ignores case, like Go's JSON decoder, and underscores: {@code check_id} matches {@code
      * CheckID}.
      */
     ANY_CASE_OR_UNDERSCORES
@@ -99,10 +97,11 @@ public class Fields {
    * Creates a tolerant reader for a stored value, which any client may have written. Only {@link
    * #required} throws, with an {@link IllegalArgumentException}.
    */
-  public static Fields tolerant(JsonObject json, Names names) {
+  public static Fields tolerant(JsonObject json) {
     return new Fields(
         json,
-        new Syntax(names, Types.TOLERANT, fault -> new IllegalArgumentException(fault.text())));
+        new Syntax(
+            Names.EXACT, Types.TOLERANT, fault -> new IllegalArgumentException(fault.text())));
   }
 
   /** Parses a Go duration, such as {@code 1m30s}. Returns null if it is malformed. */
@@ -135,9 +134,8 @@ public class Fields {
     return spelled == null ? null : json.getValue(spelled);
   }
 
-  private String fold(String name) {
-    String lower = name.toLowerCase(Locale.ROOT);
-    return syntax.names == Names.ANY_CASE_OR_UNDERSCORES ? lower.replace("_", "") : lower;
+  private static String fold(String name) {
+    return name.toLowerCase(Locale.ROOT).replace("_", "");
   }
 
   public final boolean has(String name) {

@@ -162,7 +162,7 @@ public final class MemberSurvey {
   }
 
   private Answer read(JsonObject json) {
-    Fields answer = Fields.tolerant(json, Fields.Names.EXACT);
+    Fields answer = Fields.tolerant(json);
     String flags =
         settings.differencesFrom(answer.strings("settings")).stream()
             .map(flag -> "--" + flag)

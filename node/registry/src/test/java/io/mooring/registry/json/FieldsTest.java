@@ -22,7 +22,7 @@ class FieldsTest {
   void namesMatchAsTheSyntaxSaysAlsoInNestedObjects() {
     String json = "{'id':'lower','ID':'upper','check_id':'c','Name':null,'in':{'PORT':1}}";
     assertThat(read(Names.EXACT, Types.STRICT, json).has("Id")).isFalse();
-    assertThat(read(Names.ANY_CASE, Types.STRICT, json).has("CheckID")).isFalse();
+
     Fields fields = read(Names.ANY_CASE_OR_UNDERSCORES, Types.STRICT, json);
     assertThat(fields.text("ID")).isEqualTo("upper");
     assertThat(fields.text("CheckID")).isEqualTo("c");

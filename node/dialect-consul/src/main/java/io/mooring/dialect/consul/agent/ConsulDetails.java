@@ -136,11 +136,11 @@ public record ConsulDetails(
   }
 
   static String nodeNameOf(Instance instance) {
-    return JsonFields.stored(instance.origin().details()).text("node");
+    return Fields.tolerant(instance.origin().details()).text("node");
   }
 
   private static ConsulDetails parse(JsonObject json) {
-    Fields fields = JsonFields.stored(json);
+    Fields fields = Fields.tolerant(json);
     Fields checks = fields.object("checks");
     Map<String, CheckLabel> labels = new HashMap<>();
     checks

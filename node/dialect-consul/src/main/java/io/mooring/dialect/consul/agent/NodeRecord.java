@@ -51,7 +51,7 @@ public final class NodeRecord {
 
   private NodeRecord(JsonObject json) {
     this.json = json;
-    this.fields = JsonFields.stored(json);
+    this.fields = Fields.tolerant(json);
   }
 
   public static NodeRecord of(Instance node) {

@@ -10,10 +10,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * JSON parsing for the Consul API. Request bodies follow Consul's rules, and stored values are
- * treated as untrusted.
- */
+/** JSON parsing for the Consul API. Request bodies follow Consul's rules. */
 public final class JsonFields {
 
   private static final Fields.Syntax BODY =
@@ -31,14 +28,6 @@ public final class JsonFields {
 
   public static Fields ofBody(JsonObject json) {
     return new Fields(json, BODY);
-  }
-
-  /**
-   * Wraps a stored value. Any client with write permission may have written it, so malformed fields
-   * are treated as absent.
-   */
-  public static Fields stored(JsonObject json) {
-    return Fields.tolerant(json, Fields.Names.EXACT);
   }
 
   private static RuntimeException refusal(Fields.Fault fault) {

@@ -12,7 +12,7 @@ import io.mooring.catalogue.store.Transactions;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.StoreAccess;
-import io.mooring.dialect.consul.http.JsonFields;
+import io.mooring.registry.json.Fields;
 import io.mooring.registry.leader.LeaderTask;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -113,7 +113,7 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
     Read last = Read.key(OwnKeys.LAST_DIRECT_WRITE);
     return transactions
         .read(store.root(), Consistency.LOCAL, last)
-        .map(found -> JsonFields.stored(found.one(last).json()).number(REVISION, 0));
+        .map(found -> Fields.tolerant(found.one(last).json()).number(REVISION, 0));
   }
 
   private Future<?> watchValues(long fromRevision) {

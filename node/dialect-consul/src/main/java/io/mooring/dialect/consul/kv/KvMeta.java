@@ -3,7 +3,6 @@ package io.mooring.dialect.consul.kv;
 import com.google.protobuf.ByteString;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.catalogue.store.Transaction;
-import io.mooring.dialect.consul.http.JsonFields;
 import io.mooring.registry.json.Fields;
 import io.vertx.core.json.JsonObject;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +32,7 @@ public record KvMeta(long flags, long lockIndex, String session) {
     if (meta.modRevision() < value.createRevision()) {
       return NONE; // absent, or left over from a value that was deleted through the etcd API
     }
-    Fields fields = JsonFields.stored(meta.json());
+    Fields fields = Fields.tolerant(meta.json());
     return new KvMeta(
         fields.number("flags", 0), fields.number("lockIndex", 0), fields.text("session"));
   }

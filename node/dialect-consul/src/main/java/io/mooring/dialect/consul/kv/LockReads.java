@@ -4,7 +4,7 @@ import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.ReadResult;
 import io.mooring.catalogue.store.Transaction;
-import io.mooring.dialect.consul.http.JsonFields;
+import io.mooring.registry.json.Fields;
 import java.util.List;
 
 /**
@@ -34,7 +34,7 @@ final class LockReads {
   /** Returns whether the session is alive and belongs to the key's namespace. */
   boolean hasValidSession(ReadResult found) {
     return found.one(alive).exists()
-        && JsonFields.stored(found.one(record).json())
+        && Fields.tolerant(found.one(record).json())
             .text(OwnKeys.SESSION_NAMESPACE)
             .equals(namespace.name());
   }

@@ -6,7 +6,6 @@ import io.mooring.api.error.Code;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.dialect.consul.agent.NodeEntry;
-import io.mooring.dialect.consul.http.JsonFields;
 import io.mooring.dialect.consul.kv.OwnKeys;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.Exchange;
@@ -153,7 +152,7 @@ public record Session(
 
   /** Parses the value stored at {@link OwnKeys#session}. */
   static Session of(StoredKey record) {
-    Fields stored = JsonFields.stored(record.json());
+    Fields stored = Fields.tolerant(record.json());
     Fields fields = stored.object("fields");
     boolean deletes = fields.text("Behavior").equals(Behavior.DELETE.word());
     return new Session(

@@ -25,7 +25,6 @@ import io.mooring.dialect.consul.agent.ConsulDetails;
 import io.mooring.dialect.consul.agent.NodeRecord;
 import io.mooring.dialect.consul.http.Call;
 import io.mooring.dialect.consul.http.ConsulApi;
-import io.mooring.dialect.consul.http.JsonFields;
 import io.mooring.dialect.consul.kv.OwnKeys;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.leader.LeaderTask;
@@ -69,7 +68,7 @@ public final class SessionChecks implements LeaderTask.Duty {
   private record Dependencies(Agent agent, List<String> checkIds, boolean needsRecord) {
 
     static Dependencies parse(JsonObject value) {
-      Fields stored = JsonFields.stored(value);
+      Fields stored = Fields.tolerant(value);
       String namespace = stored.text("namespace");
       return new Dependencies(
           new Agent(
