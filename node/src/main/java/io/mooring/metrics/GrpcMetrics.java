@@ -7,7 +7,6 @@ import io.mooring.net.grpc.GrpcStats;
 import io.mooring.net.grpc.MethodStats;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.ToLongFunction;
 
 /** gRPC calls, under the names that dashboards for etcd use. */
@@ -129,13 +128,7 @@ public final class GrpcMetrics {
     return switch (status) {
       case OK -> "OK";
       case CANCELLED -> "Canceled";
-      default -> {
-        StringBuilder name = new StringBuilder();
-        for (String word : status.name().split("_", -1)) {
-          name.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
-        }
-        yield name.toString();
-      }
+      default -> RequestMetrics.typeName(status);
     };
   }
 }

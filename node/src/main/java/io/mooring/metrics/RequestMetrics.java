@@ -135,8 +135,8 @@ public final class RequestMetrics {
     return readiness ? "readyz" : "livez";
   }
 
-  /** Returns etcd's name of a request: {@code DeleteRange} for {@code DELETE_RANGE}. */
-  static String typeName(Command.BodyCase kind) {
+  /** Returns Go's name for a constant: {@code DeleteRange} for {@code DELETE_RANGE}. */
+  static String typeName(Enum<?> kind) {
     StringBuilder name = new StringBuilder();
     for (String word : kind.name().split("_", -1)) {
       name.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));

@@ -27,18 +27,10 @@ public final class SnapshotMetrics {
         "Latency of saving a received Raft snapshot.",
         Registrar.SECONDS,
         installs.savesNs);
-    unused(
-        metrics,
+    metrics.histogram(
         "etcd_snap_fsync_duration_seconds",
         "Always empty; exported for etcd compatibility.",
-        1,
-        14);
-  }
-
-  /** Registers an empty histogram with etcd's bounds, so that dashboards find the metric. */
-  private static void unused(
-      Registrar metrics, String name, String help, int firstBoundMs, int bounds) {
-    metrics.histogram(
-        name, help, Registrar.SECONDS, Histogram.doubling(firstBoundMs * 1_000_000L, bounds));
+        Registrar.SECONDS,
+        Histogram.doubling(1_000_000, 14));
   }
 }

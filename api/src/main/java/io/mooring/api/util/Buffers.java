@@ -13,4 +13,13 @@ public final class Buffers {
     buffer.get(buffer.position(), bytes);
     return bytes;
   }
+
+  /** Compares the remaining bytes of two buffers as unsigned values, like keys. */
+  public static int compareUnsigned(ByteBuffer a, ByteBuffer b) {
+    int at = a.mismatch(b);
+    if (at < 0 || at == a.remaining() || at == b.remaining()) {
+      return Integer.compare(a.remaining(), b.remaining());
+    }
+    return Byte.compareUnsigned(a.get(a.position() + at), b.get(b.position() + at));
+  }
 }

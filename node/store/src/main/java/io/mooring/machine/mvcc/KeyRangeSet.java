@@ -1,5 +1,6 @@
 package io.mooring.machine.mvcc;
 
+import io.mooring.api.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -89,7 +90,7 @@ public final class KeyRangeSet {
     }
     ByteBuffer to = tos[at];
     byte[] end = range.to();
-    return to == null || (end != null && compareUnsigned(ByteBuffer.wrap(end), to) <= 0);
+    return to == null || (end != null && Buffers.compareUnsigned(ByteBuffer.wrap(end), to) <= 0);
   }
 
   /** Returns the index of the range that contains a key, or -1. */
@@ -98,7 +99,7 @@ public final class KeyRangeSet {
     int high = froms.length - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      if (compareUnsigned(froms[middle], key) <= 0) {
+      if (Buffers.compareUnsigned(froms[middle], key) <= 0) {
         low = middle + 1;
       } else {
         high = middle - 1;
@@ -108,17 +109,6 @@ public final class KeyRangeSet {
       return -1;
     }
     ByteBuffer to = tos[high];
-    return to == null || compareUnsigned(to, key) > 0 ? high : -1;
-  }
-
-  private static int compareUnsigned(ByteBuffer a, ByteBuffer b) {
-    int at = a.mismatch(b);
-    if (at < 0) {
-      return 0;
-    }
-    if (at >= a.remaining() || at >= b.remaining()) {
-      return Integer.compare(a.remaining(), b.remaining());
-    }
-    return Integer.compare(a.get(a.position() + at) & 0xff, b.get(b.position() + at) & 0xff);
+    return to == null || Buffers.compareUnsigned(to, key) > 0 ? high : -1;
   }
 }

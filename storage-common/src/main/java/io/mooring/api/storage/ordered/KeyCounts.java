@@ -155,21 +155,13 @@ final class KeyCounts {
         }
         boolean deleted = cursor.tombstone();
         if ((deleted || cursor.version() == 1)
-            && compare(cursor.key(), start) >= 0
-            && (limit == null || compare(cursor.key(), limit) < 0)) {
+            && Buffers.compareUnsigned(cursor.key(), start) >= 0
+            && (limit == null || Buffers.compareUnsigned(cursor.key(), limit) < 0)) {
           added += deleted ? -1 : 1;
         }
       }
     }
     return added;
-  }
-
-  private static int compare(ByteBuffer a, ByteBuffer b) {
-    int differs = a.mismatch(b);
-    if (differs < 0 || differs == a.remaining() || differs == b.remaining()) {
-      return Integer.compare(a.remaining(), b.remaining());
-    }
-    return Byte.compareUnsigned(a.get(a.position() + differs), b.get(b.position() + differs));
   }
 
   /** Counts the keys of a range one by one. */

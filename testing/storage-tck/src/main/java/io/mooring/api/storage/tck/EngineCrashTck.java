@@ -13,10 +13,10 @@ import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
 import io.mooring.api.testing.Volume;
+import io.mooring.api.util.Buffers;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -197,13 +197,13 @@ public abstract class EngineCrashTck {
 
   private static void verifyVersion(
       CrashModel model, VersionCursor cursor, CrashModel.Change change, String at) {
-    assertThat(bytes(cursor.key())).as(at).isEqualTo(change.key());
+    assertThat(Buffers.toArray(cursor.key())).as(at).isEqualTo(change.key());
     assertThat(cursor.modRevision()).as(at).isEqualTo(change.main());
     assertThat(cursor.modSub()).as(at).isEqualTo(change.sub());
     assertThat(cursor.createRevision()).as(at).isEqualTo(change.create());
     assertThat(cursor.version()).as(at).isEqualTo(change.version());
     assertThat(cursor.leaseId()).as(at).isEqualTo(change.lease());
-    assertThat(bytes(cursor.payload()))
+    assertThat(Buffers.toArray(cursor.payload()))
         .as(at)
         .isEqualTo(model.payload(change.main(), change.sub()));
   }
@@ -216,7 +216,7 @@ public abstract class EngineCrashTck {
         assertThat(cursor.next()).as(at).isTrue();
         assertThat(cursor.tombstone()).as(at).isEqualTo(change.tombstone());
         if (change.tombstone()) {
-          assertThat(bytes(cursor.key())).as(at).isEqualTo(change.key());
+          assertThat(Buffers.toArray(cursor.key())).as(at).isEqualTo(change.key());
           assertThat(cursor.modRevision()).as(at).isEqualTo(change.main());
           assertThat(cursor.modSub()).as(at).isEqualTo(change.sub());
         } else {
@@ -234,11 +234,5 @@ public abstract class EngineCrashTck {
       byte[] found = snapshot.tableGet(Table.LEASE, CrashChild.tableKey(row));
       assertThat(found).as("%s: table row %d", at, row).isEqualTo(expected);
     }
-  }
-
-  private static byte[] bytes(ByteBuffer buffer) {
-    byte[] bytes = new byte[buffer.remaining()];
-    buffer.duplicate().get(bytes);
-    return bytes;
   }
 }
