@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements etcd's {@code --strict-reconfig-check}: rejects membership changes that could cause a
- * loss of quorum, either immediately or at the next failure. For example, a second member cannot be
- * added while the first one is down.
+ * loss of quorum, either immediately or at the next failure. For example, after a single-member
+ * cluster has added a second voting member, it cannot add a third while the second is down.
  *
  * <p>A member counts as <em>started</em> once it has a name, which it publishes at its first
  * startup. It counts as <em>connected</em> once its connection has been up for 5 s; this member
