@@ -17,6 +17,7 @@ import io.vertx.core.json.JsonObject;
 import java.io.PrintStream;
 import java.util.Iterator;
 import java.util.Locale;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -131,6 +132,10 @@ public final class GetCommand extends ClientCommand {
           result -> invocation.out().println(result.count()));
     }
     boolean exact = !invocation.host().writesTerminal();
+    PrintStream out = invocation.out();
+    // As in etcdctl, --keys-only still prints a line for each value, which is empty.
+    Consumer<KeyValue> printer =
+        keysOnly ? found -> KeyPrinter.lines(found, out) : found -> print(found, exact, out);
     return new TxnOperation<>(
         get,
         result ->
@@ -139,7 +144,7 @@ public final class GetCommand extends ClientCommand {
                 result.count(),
                 "kvs",
                 result.keyValues().stream().map(this::object).toList()),
-        result -> result.keyValues().forEach(found -> print(found, exact, invocation.out())));
+        result -> result.keyValues().forEach(printer));
   }
 
   private void checkOutputOptions(boolean json) {

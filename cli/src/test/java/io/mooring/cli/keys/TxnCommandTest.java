@@ -43,6 +43,7 @@ class TxnCommandTest {
   void theOutputIsThatOfEtcdctl() {
     String input = "create(\"a\") = \"0\"\n\nput a 'x y'\nget a\n\ndel a --prev-kv\n\n";
     assertThat(terminal(input).output("txn")).isEqualTo("SUCCESS\n\nOK\n\na\nx y\n");
+    assertThat(terminal("\nget a --keys-only\n\n\n").output("txn")).isEqualTo("SUCCESS\n\na\n\n");
     assertThat(terminal(input.replace("\n", "\r\n")).output("txn -i"))
         .isEqualTo(
             """
