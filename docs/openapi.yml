@@ -78,6 +78,7 @@ paths:
         - {$ref: "#/components/parameters/namespace"}
         - {$ref: "#/components/parameters/service"}
         - {$ref: "#/components/parameters/meta"}
+        - {$ref: "#/components/parameters/departed"}
         - {$ref: "#/components/parameters/limit"}
       responses:
         "200":
@@ -260,6 +261,11 @@ components:
       in: query
       description: Only overrides whose instance does not exist.
       schema: {type: boolean}
+    departed:
+      name: departed
+      in: query
+      description: Only changes in which an instance left the catalog.
+      schema: {type: boolean}
     limit:
       name: limit
       in: query
@@ -317,7 +323,7 @@ components:
         time:
           type: [string, "null"]
           format: date-time
-          description: When the last instance of a vanished service was deregistered.
+          description: When the last instance of a vanished service left.
     Instance:
       type: object
       required:
@@ -402,7 +408,7 @@ components:
         orphaned: {type: boolean, description: Whether the instance is no longer registered.}
     Change:
       type: object
-      description: The previous field is present only if type is changed.
+      description: "The previous field is present only if type is changed. The cause, user and reason fields are present if type is left, unless the instance merely stopped matching the meta filter."
       required: [type, time, revision, instance]
       properties:
         type: {type: string, enum: [arrived, changed, left]}
@@ -410,6 +416,9 @@ components:
         revision: {type: integer, format: int64}
         instance: {$ref: "#/components/schemas/Instance"}
         previous: {$ref: "#/components/schemas/Instance"}
+        cause: {type: string, enum: [lease-expired, lease-revoked, deregistered, health-check, key-deleted, unknown]}
+        user: {type: [string, "null"], description: "Who removed the instance; null if no user did, or if authentication was disabled."}
+        reason: {type: string, description: "The cause in words, such as: lease revoked by alice."}
     Mark:
       type: object
       description: "A reset means that changes were missed and the client must list again."
@@ -487,6 +496,11 @@ components:
         incomplete: {$ref: "#/components/schemas/Incomplete"}
         cluster: {$ref: "#/components/schemas/Cluster"}
         changes: {type: array, items: {$ref: "#/components/schemas/Change"}}
+        truncated: {type: boolean, description: Whether older changes were omitted because of the limit.}
+        unresponsive:
+          type: array
+          description: The names of the members that did not respond. Departures that only they recorded are missing.
+          items: {type: string}
     ControlList:
       type: object
       required: [revision, incomplete, cluster, total, nextPage, controls]

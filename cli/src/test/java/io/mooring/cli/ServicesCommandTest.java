@@ -81,6 +81,29 @@ class ServicesCommandTest {
   }
 
   @Test
+  void itExplainsDeparturesToUsersWhoMayReadTheInstance() {
+    start("--bcrypt-cost=4");
+    api.put("/services/pay/a", "{'Addr':'h:1'}", 0);
+    api.put("/services/cart/b", "{'Addr':'h:1'}", 0);
+    terminal.output("user add root:x");
+    terminal.output("user grant-role root root");
+    terminal.output("role add pay");
+    terminal.output("role grant-permission pay readwrite /services/pay/ --prefix");
+    terminal.output("user add pay:x");
+    terminal.output("user grant-role pay pay");
+    api.rpc("auth/enable", "{}");
+    terminal.output("del /services/pay/a --user pay:x");
+    terminal.output("del /services/cart/b --user root:x");
+
+    assertThat(listed("services --departed --user root:x", "user")).containsExactly("root", "pay");
+    assertThat(terminal.output("services --departed --user pay:x"))
+        .contains("key deleted by pay")
+        .doesNotContain("cart");
+    assertThat(terminal.run("services cart --user root:x")).isEqualTo(3);
+    assertThat(terminal.err()).containsPattern("b left at \\S+Z: key deleted by root");
+  }
+
+  @Test
   void itNeedsNoCatalogueAndTakesFurtherPrefixes() {
     start("--catalogue=false");
     api.put("/rpc/order/7", "10.0.0.2:80", 0);

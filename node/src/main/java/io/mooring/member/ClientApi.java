@@ -332,6 +332,7 @@ final class ClientApi {
     MemberStorage storage = opened.storage;
     Inquiries inquiries = new Inquiries(member.memberId(), own.access(), core.network()::inquire);
     registry.verticle().addTo(inquiries);
+    registry.departures().addTo(inquiries);
     return new ClusterParts(
         inquiries,
         new MemberFigures(

@@ -66,7 +66,7 @@ import org.slf4j.LoggerFactory;
  *   <li>The member publishes its name and client URLs. If it joined automatically, it waits until
  *       it is a voter.
  *   <li>The {@link BackgroundTasks} start, and the member accepts requests that others forward to
- *       the leader.
+ *       the leader. It copies the recent departures of instances from the other members.
  *   <li>{@link PasswordSync} fetches the passwords that the others have verified.
  *   <li>{@link Hooks#beforeClients} runs, which is where the server warms up.
  *   <li>{@link ClientServer} opens the client ports, and the member tells the others.
@@ -225,6 +225,12 @@ final class MemberStart {
         .leaderRequests()
         .open(core.raft(), background.ofReplica.leases(), api.clusterService(), api.joinService());
     core.network().peers().serve(PeerMethods.INQUIRE, api::inquire);
+    if (config.catalogue().enabled()) {
+      // Wait, because the next member may restart as soon as this one is ready.
+      Futures.awaitWithoutLimit(
+          opened.fatal.or(api.registry().departures().pull(loops.caller())),
+          "fetching the recent departures");
+    }
   }
 
   private boolean anyMemberServes() {

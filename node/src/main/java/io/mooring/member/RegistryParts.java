@@ -31,6 +31,7 @@ import io.mooring.read.ReaderPool;
 import io.mooring.registry.api.CatalogueApi;
 import io.mooring.registry.api.CatalogueRoutes;
 import io.mooring.registry.api.Controls;
+import io.mooring.registry.api.DepartureSync;
 import io.mooring.registry.api.Registrations;
 import io.mooring.registry.leader.Duties;
 import io.mooring.registry.leader.MemberSurvey;
@@ -66,6 +67,7 @@ final class RegistryParts {
   private final HttpMemory budget;
   private final HttpTraffic traffic;
   private final Duties duties;
+  private final DepartureSync departures;
   private final HostResolver dialectResolver = HostResolver.ofSystem();
   private final Map<String, ControlKeys.Undrainer> undrainers = Dialect.undrainers();
   private final DialectMeter requests = new DialectMeter();
@@ -97,6 +99,7 @@ final class RegistryParts {
     MemberSurvey.Cluster cluster =
         new MemberSurvey.Cluster(
             opened.info.memberId(), core.raft(), core.raft().links(), duties, inquiries);
+    this.departures = new DepartureSync(opened.loops.peer(), cluster, catalogue);
     this.verticle =
         new RegistryVerticle(
             new RegistryVerticle.Parts(
@@ -167,6 +170,10 @@ final class RegistryParts {
         });
   }
 
+  DepartureSync departures() {
+    return departures;
+  }
+
   RegistryVerticle verticle() {
     return verticle;
   }
@@ -207,7 +214,7 @@ final class RegistryParts {
     return new CatalogueRoutes.Handlers(
         new CatalogueApi(
             loop,
-            new CatalogueApi.Shared(catalogue, readers, budget, held::ask, streams),
+            new CatalogueApi.Shared(catalogue, readers, budget, held::ask, departures, streams),
             service,
             calls),
         new Controls(loop, catalogue, service, registrar, new ControlKeys(registrar, undrainers)),

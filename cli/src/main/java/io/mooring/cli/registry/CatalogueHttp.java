@@ -82,10 +82,9 @@ final class CatalogueHttp {
       Namespace namespace,
       Map<String, String> filter,
       Duration timeout) {
-    StringBuilder first = new StringBuilder("?limit=1000&namespace=" + namespace.name());
-    filter.forEach((name, value) -> first.append(parameter(name, value)));
+    String first = query(namespace, filter);
     List<JsonObject> items = new ArrayList<>();
-    String query = first.toString();
+    String query = first;
     while (true) {
       JsonObject page = require(cluster, route, query, null, timeout);
       page.getJsonArray(route).forEach(item -> items.add((JsonObject) item));
@@ -94,6 +93,22 @@ final class CatalogueHttp {
       }
       query = first + parameter("page", next);
     }
+  }
+
+  /** Returns the first response of a list; see {@link #list}. */
+  static JsonObject firstPage(
+      RemoteCluster cluster,
+      String route,
+      Namespace namespace,
+      Map<String, String> filter,
+      Duration timeout) {
+    return require(cluster, route, query(namespace, filter), null, timeout);
+  }
+
+  private static String query(Namespace namespace, Map<String, String> filter) {
+    StringBuilder query = new StringBuilder("?limit=1000&namespace=" + namespace.name());
+    filter.forEach((name, value) -> query.append(parameter(name, value)));
+    return query.toString();
   }
 
   private static String parameter(String name, String value) {

@@ -37,7 +37,9 @@ import picocli.CommandLine.Parameters;
       "Lists the instances of all supported frameworks, as the console does. Keys that cannot be"
           + " decoded are reported on standard error. Only instances with the status UP receive"
           + " traffic. Exits with 3 if NAME has no instances. Without a quorum, it prints a"
-          + " member's last known list and exits with 1."
+          + " member's last known list and exits with 1.",
+      "",
+      "To find out why an instance disappeared, use --departed."
     })
 public final class ServicesCommand extends ClientCommand {
 
@@ -56,6 +58,12 @@ public final class ServicesCommand extends ClientCommand {
               + " member's own)")
   private @Nullable String prefixes;
 
+  @Option(
+      names = "--departed",
+      order = 9,
+      description = "List the instances that have recently left, with the time and the cause")
+  private boolean departed;
+
   @Mixin private NamespaceOption namespace = new NamespaceOption();
 
   @Override
@@ -68,6 +76,13 @@ public final class ServicesCommand extends ClientCommand {
     if (name != null && (name.isEmpty() || name.chars().anyMatch(Character::isISOControl))) {
       throw UsageException.invalid(
           "services: the name must not be empty or contain control characters");
+    }
+    if (departed) {
+      if (prefixes != null) {
+        invocation.noteIgnored("--catalogue-prefixes", "the member's own catalog is listed");
+      }
+      departures(cluster).print(invocation, json());
+      return 0;
     }
     Optional<List<String>> added =
         prefixes == null
@@ -97,7 +112,23 @@ public final class ServicesCommand extends ClientCommand {
                   + " own; see --catalogue-prefixes");
     }
     print(rows, invocation);
+    if (name != null && !json()) {
+      noteDepartures(cluster, rows, invocation);
+    }
     return rows.isEmpty() && name != null ? NOT_FOUND : 0;
+  }
+
+  private DepartureList departures(RemoteCluster cluster) {
+    return DepartureList.read(cluster, namespace.get(), name, cluster.transport().timeout());
+  }
+
+  private void noteDepartures(
+      RemoteCluster cluster, List<InstanceRow> rows, Invocation invocation) {
+    try {
+      departures(cluster).printNotes(invocation, rows);
+    } catch (MooringException | StartException unavailable) {
+      // The notes are optional, and etcd has no catalog API. --departed reports the error.
+    }
   }
 
   private List<InstanceRow> read(

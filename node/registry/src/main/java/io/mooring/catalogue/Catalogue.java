@@ -3,6 +3,7 @@ package io.mooring.catalogue;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.storage.EngineException;
 import io.mooring.apply.ChangeEvent;
+import io.mooring.apply.DeleteCause;
 import io.mooring.apply.EventBatch;
 import io.mooring.apply.EventSink;
 import io.mooring.apply.RevisionEvents;
@@ -56,6 +57,8 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
    */
   private static final int REVISIONS_PER_TURN = 1_000;
 
+  private static final int MAX_LARGE_DELETES = 16;
+
   private static final long IDLE_SECONDS = 10;
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
   private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
@@ -84,7 +87,12 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private sealed interface Work {}
 
   /** The events of one revision that affect followed keys. */
-  private record Events(long revision, List<ChangeEvent> events, long bytes) implements Work {}
+  private record Events(
+      long revision, List<ChangeEvent> events, DeleteCause deleteCause, long bytes)
+      implements Work {}
+
+  /** Departures that another member has recorded. */
+  private record Copied(List<Change> departures) implements Work {}
 
   /** A caller of {@link #current}, which waits until all earlier work in the queue is done. */
   private record Waiter(Promise<CatalogueView> promise) implements Work {}
@@ -102,6 +110,9 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private final Queue<Work> queue = new ConcurrentLinkedQueue<>();
 
   private final AtomicBoolean reloadWanted = new AtomicBoolean();
+
+  /** The large deletes since the last reload, to which the next one attributes missing keys. */
+  private final Queue<Reload.LargeDelete> largeDeletes = new ConcurrentLinkedQueue<>();
 
   /** Whether {@link #turn} is scheduled or running. */
   private final AtomicBoolean busy = new AtomicBoolean();
@@ -197,6 +208,19 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     return index.reconcileQueue();
   }
 
+  /** Returns the recent departures of instances. Thread-safe. */
+  public DepartureLog departureLog() {
+    return index.departureLog();
+  }
+
+  /**
+   * Queues another member's departures for the log; {@link #current} waits for them. Thread-safe.
+   */
+  public void addDepartures(List<Change> departures) {
+    queue.add(new Copied(departures));
+    wake();
+  }
+
   /** Returns the admission control for registrations. Thread-safe. */
   public Admissions admissions() {
     return admissions;
@@ -235,6 +259,10 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     KeyRange unlisted = batch.unlisted();
     if (unlisted != null) {
       if (sources.ranges().stream().anyMatch(unlisted::overlaps)) {
+        if (largeDeletes.size() < MAX_LARGE_DELETES) {
+          Deletion deletion = new Deletion(batch.view().revision(), batch.unlistedCause());
+          largeDeletes.add(new Reload.LargeDelete(batch.fromRevision(), deletion));
+        }
         reloadSoon();
       }
     } else if (batch.fromRevision() + revisions.size() < batch.view().revision()) {
@@ -265,7 +293,8 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     }
     if (followed != null) {
       queueMemory.acquire(bytes);
-      queue.add(new Events(revisionEvents.revision(), followed, bytes));
+      queue.add(
+          new Events(revisionEvents.revision(), followed, revisionEvents.deleteCause(), bytes));
       wake();
     }
   }
@@ -321,6 +350,11 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   }
 
   private void update(List<Work> taken) {
+    for (Work work : taken) {
+      if (work instanceof Copied copied) {
+        departureLog().addAll(copied.departures());
+      }
+    }
     boolean reloading = reloadWanted.getAndSet(false);
     boolean changed = reloading;
     if (reloading) {
@@ -329,7 +363,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     for (Work work : taken) {
       if (work instanceof Events events && events.revision() > revision) {
         revision = events.revision();
-        events.events().forEach(this::apply);
+        events.events().forEach(event -> apply(event, events.deleteCause()));
         changed = true;
       }
     }
@@ -368,18 +402,21 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private void reload() {
     revision = store.get().revision();
     timed(view.loaded() ? Reload::catchUp : Reload::load);
+    largeDeletes.removeIf(delete -> delete.deletion().revision() <= revision);
     reloads.incrementAndGet();
   }
 
   private void timed(Consumer<Reload> work) {
     long startNs = System.nanoTime();
-    work.accept(new Reload(index, store, thread::isShutdown, revision, maxBytes / SORTING_PART));
+    work.accept(
+        new Reload(
+            index, store, thread::isShutdown, revision, maxBytes / SORTING_PART, largeDeletes));
     reloadNs = System.nanoTime() - startNs;
   }
 
-  private void apply(ChangeEvent event) {
+  private void apply(ChangeEvent event, DeleteCause cause) {
     if (event.delete()) {
-      index.delete(event.key(), revision);
+      index.delete(event.key(), revision, new Deletion(revision, cause));
     } else {
       KeyValue stored = KeyValueCodec.parse(event.kv());
       index.put(event.key(), stored.getValue().toByteArray(), stored.getLease(), revision);

@@ -6,6 +6,7 @@ import io.mooring.api.storage.Version;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeEditor;
 import io.mooring.api.storage.tree.TreeReader;
+import io.mooring.apply.DeleteCause;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Instance.Registration;
 import io.mooring.client.internal.InstanceRecord;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *  instances and their overrides, see {@link Shares}   pool 23/32, reserve 4/32
  *  change history                                      2/32
- *  orphaned overrides, skipped keys                    1/32 each
+ *  departure log                                       1/32
+ *  orphaned overrides, skipped keys                    1/64 each
  *  vanished services and node history                  1/32 together
  * </pre>
  */
@@ -45,6 +47,13 @@ public final class CatalogueIndex {
   private final Map<ServiceName, ServiceEditor> edited = new HashMap<>();
   private final ReconcileQueue reconcileQueue = new ReconcileQueue();
   private final Departures departures;
+  private final DepartureLog departureLog;
+
+  /**
+   * Departures since the last view. They are logged with the next, unless they turn out to be
+   * moves.
+   */
+  private final List<Change> unlogged = new ArrayList<>();
 
   private CatalogueView published = CatalogueView.NOT_LOADED;
   private long instanceCount;
@@ -71,9 +80,10 @@ public final class CatalogueIndex {
     this.store = store;
     this.shares = new Shares(23 * part, 4 * part);
     this.history = new History.Writer(2 * part);
-    this.controls = new ControlTable(part);
-    this.skipped = new KeyTable<>(part, entry -> entry.reason().length());
+    this.controls = new ControlTable(part / 2);
+    this.skipped = new KeyTable<>(part / 2, entry -> entry.reason().length());
     this.departures = new Departures(part - part / 4);
+    this.departureLog = new DepartureLog(part, unixMs);
     this.nodeHistory = new History.Writer(part / 4);
   }
 
@@ -108,7 +118,7 @@ public final class CatalogueIndex {
         Instance instance =
             found == null ? null : new Instance(key, source, leaseId, modRevision, found);
         checkSize(instance == null ? 0 : instance.sizeBytes());
-        setInstance(service, key, instance, revision);
+        setInstance(service, key, instance, revision, null);
         Instance listed = instance(service, key);
         if (listed != null && (listed.control() != null || InstanceRecord.mayBeOverridden(text))) {
           reconcileQueue.add(new InstanceName(service, listed.id()));
@@ -128,7 +138,18 @@ public final class CatalogueIndex {
     }
   }
 
+  /** Records that a key is gone, for an unknown reason. */
   public void delete(byte[] key, long revision) {
+    delete(key, revision, null);
+  }
+
+  /**
+   * Records that a key is gone.
+   *
+   * @param revision that of the resulting change
+   * @param deletion null if this member does not know which delete removed the key
+   */
+  void delete(byte[] key, long revision, @Nullable Deletion deletion) {
     Source source = sources.of(key);
     if (source == null) {
       return;
@@ -145,7 +166,7 @@ public final class CatalogueIndex {
     if (service != null && source.equals(Source.CONTROL)) {
       setControl(service, key, null, revision);
     } else if (service != null) {
-      setInstance(service, key, null, revision);
+      setInstance(service, key, null, revision, deletion);
     }
   }
 
@@ -246,14 +267,18 @@ public final class CatalogueIndex {
   }
 
   private void setInstance(
-      ServiceName service, byte[] key, @Nullable Instance next, long revision) {
+      ServiceName service,
+      byte[] key,
+      @Nullable Instance next,
+      long revision,
+      @Nullable Deletion deletion) {
     Instance before = instance(service, key);
     Instance after = next == null ? null : next.with(controlOf(service, next));
     if (after != null && !fits(service, before, after)) {
       shares.markIncomplete(service.namespace());
       after = null; // drop the old version too: its address would be stale
     }
-    replace(service, before, after, revision);
+    replace(service, before, after, revision, deletion);
 
     Control controlBefore = before == null ? null : before.control();
     Control controlAfter = after == null ? null : after.control();
@@ -318,7 +343,7 @@ public final class CatalogueIndex {
       controls.put(control, instances.isEmpty());
     }
     for (Instance instance : instances) {
-      replace(service, instance, instance.with(control), revision);
+      replace(service, instance, instance.with(control), revision, null);
       reconcileQueue.add(name);
     }
   }
@@ -328,7 +353,11 @@ public final class CatalogueIndex {
   }
 
   private void replace(
-      ServiceName service, @Nullable Instance before, @Nullable Instance after, long revision) {
+      ServiceName service,
+      @Nullable Instance before,
+      @Nullable Instance after,
+      long revision,
+      @Nullable Deletion deletion) {
     if (before == null && after == null) {
       return;
     }
@@ -353,14 +382,47 @@ public final class CatalogueIndex {
     }
     // Instances found by the initial load are not arrivals.
     if (published.loaded()) {
-      Change change = new Change(editor.name(), before, after, revision, unixMs.getAsLong());
+      DeleteCause cause = deletion == null ? DeleteCause.UNKNOWN : deletion.cause();
+      Change change =
+          new Change(
+              editor.name(),
+              before,
+              after,
+              revision,
+              unixMs.getAsLong(),
+              after == null ? cause : null);
       if (service.ofNodes()) {
         nodeHistory.add(change);
       } else {
-        history.add(change);
+        addToHistory(change, deletion);
         departures.note(change, editor.instances().size() == 0);
       }
     }
+  }
+
+  private void addToHistory(Change change, @Nullable Deletion deletion) {
+    boolean moved = history.add(change);
+    if (moved && change.after() != null) {
+      // The old key was deleted before the new one was put.
+      unlogged.removeIf(
+          left ->
+              left.revision() == change.revision()
+                  && left.service().equals(change.service())
+                  && left.instance().id().equals(change.instance().id()));
+    } else if (!moved && deletion != null) {
+      unlogged.add(
+          new Change(
+              change.service(),
+              change.instance().summary(),
+              null,
+              deletion.revision(),
+              change.unixMs(),
+              deletion.cause()));
+    }
+  }
+
+  DepartureLog departureLog() {
+    return departureLog;
   }
 
   private long growthBytes(
@@ -407,6 +469,8 @@ public final class CatalogueIndex {
       updateSpelling(spellings, editor.name(), service != null);
     }
     edited.clear();
+    departureLog.addAll(unlogged);
+    unlogged.clear();
     published =
         new CatalogueView(
             true,
@@ -425,7 +489,8 @@ public final class CatalogueIndex {
                 + skipped.bytes()
                 + history.bytes()
                 + nodeHistory.bytes()
-                + departures.bytes(),
+                + departures.bytes()
+                + departureLog.bytes(),
             shares.publish());
     return published;
   }

@@ -1,5 +1,6 @@
 package io.mooring.catalogue;
 
+import io.mooring.apply.DeleteCause;
 import io.mooring.base.Check;
 import org.jspecify.annotations.Nullable;
 
@@ -9,13 +10,15 @@ import org.jspecify.annotations.Nullable;
  * @param before null for an arrival
  * @param after null for a departure
  * @param unixMs when this member observed the change
+ * @param cause why the instance was removed from the catalog; null for any other change
  */
 public record Change(
     ServiceName service,
     @Nullable Instance before,
     @Nullable Instance after,
     long revision,
-    long unixMs) {
+    long unixMs,
+    @Nullable DeleteCause cause) {
 
   /** Returns the instance's new state, or its last state for a departure. */
   public Instance instance() {

@@ -75,12 +75,14 @@ public record History(PersistentTree<Change> changes, long end, long completeAft
       this.maxBytes = maxBytes;
     }
 
-    void add(Change change) {
+    /** Returns true if the change completed a move, and was merged with its other half. */
+    boolean add(Change change) {
       if (change.revision() != revision || halves.size() > Limits.CATALOGUE_CHANGES) {
         halves.clear();
         revision = change.revision();
       }
-      if (!joinsMove(change)) {
+      boolean moved = joinsMove(change);
+      if (!moved) {
         changes.put(key(end++), change);
         bytes += change.sizeBytes();
       }
@@ -89,6 +91,7 @@ public record History(PersistentTree<Change> changes, long end, long completeAft
         bytes -= oldest.sizeBytes();
         missedUpTo(oldest.revision());
       }
+      return moved;
     }
 
     /**
@@ -111,7 +114,8 @@ public record History(PersistentTree<Change> changes, long end, long completeAft
       Change left = change.after() == null ? change : other;
       Change arrived = change.after() == null ? other : change;
       Change move =
-          new Change(change.service(), left.before(), arrived.after(), revision, change.unixMs());
+          new Change(
+              change.service(), left.before(), arrived.after(), revision, change.unixMs(), null);
       changes.put(key(number), move);
       bytes += move.sizeBytes() - other.sizeBytes();
       halves.remove(name);

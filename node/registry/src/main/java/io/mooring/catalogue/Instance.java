@@ -106,7 +106,7 @@ public final class Instance {
     this.origin = found.origin();
   }
 
-  private Instance(Instance registered, @Nullable Control control) {
+  private Instance(Instance registered, @Nullable Control control, Origin origin) {
     this.key = registered.key;
     this.source = registered.source;
     this.layout = registered.layout;
@@ -120,12 +120,17 @@ public final class Instance {
     this.status = registered.status;
     this.control = control;
     this.checks = registered.checks;
-    this.origin = registered.origin;
+    this.origin = origin;
   }
 
   /** Returns this instance with a different override, or with none. */
   Instance with(@Nullable Control other) {
-    return other == null && control == null ? this : new Instance(this, other);
+    return other == null && control == null ? this : new Instance(this, other, origin);
+  }
+
+  /** Returns a smaller copy for the {@link DepartureLog}, without its override or API details. */
+  Instance summary() {
+    return new Instance(this, null, origin.withoutDetails());
   }
 
   /** Returns the instance's key in the store. */

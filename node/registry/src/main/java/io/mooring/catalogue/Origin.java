@@ -43,6 +43,10 @@ public final class Origin {
     return new Origin(via.intern(), details.length == 0 ? NONE.json : details);
   }
 
+  Origin withoutDetails() {
+    return json.length == 0 ? this : new Origin(via, NONE.json);
+  }
+
   /** Returns the name of the API, such as {@code api} for the JSON API. */
   public String via() {
     return via;

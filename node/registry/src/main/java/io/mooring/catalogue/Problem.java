@@ -6,15 +6,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A service that needs an operator's attention.
  *
  * @param tally the instance counts, which are zero if the service has vanished
  * @param example the instance that best illustrates the problem
- * @param unixMs when the service vanished, or 0 for other problems
+ * @param departure the last instance's departure if the service has vanished, otherwise null
  */
-public record Problem(ServiceName service, Kind kind, Tally tally, Instance example, long unixMs) {
+public record Problem(
+    ServiceName service, Kind kind, Tally tally, Instance example, @Nullable Change departure) {
 
   /**
    * How long a service without instances is reported as a problem. After that, it is considered
@@ -48,15 +50,15 @@ public record Problem(ServiceName service, Kind kind, Tally tally, Instance exam
           && tally.total() > 0
           && (tally.with(Status.UP) == 0 || tally.with(Status.DOWN) > 0)) {
         Kind kind = tally.with(Status.UP) == 0 ? Kind.UNAVAILABLE : Kind.DEGRADED;
-        problems.add(new Problem(service.fullName(), kind, tally, example(service, selection), 0));
+        problems.add(
+            new Problem(service.fullName(), kind, tally, example(service, selection), null));
       }
     }
     for (TreeCursor<Change> all = view.vanished().cursor(); all.next(); ) {
       Change left = all.value();
       if (nowMs - left.unixMs() < VANISHED_MS && selection.has(left.instance())) {
         problems.add(
-            new Problem(
-                left.service(), Kind.VANISHED, new Tally(), left.instance(), left.unixMs()));
+            new Problem(left.service(), Kind.VANISHED, new Tally(), left.instance(), left));
       }
     }
     problems.sort(Comparator.comparing(Problem::kind));

@@ -44,12 +44,16 @@ final class Reload {
    */
   private static final int FIXED_BYTES = 128;
 
+  /** A command that deleted too many keys to list them, starting after {@code fromRevision}. */
+  record LargeDelete(long fromRevision, Deletion deletion) {}
+
   private final CatalogueIndex index;
   private final Sources sources;
   private final Supplier<View> store;
   private final BooleanSupplier stopped;
   private final long revision;
   private final long maxSortedBytes;
+  private final Iterable<LargeDelete> largeDeletes;
 
   /** The estimated size of the instances that are missing from the index, by namespace. */
   private final Map<Namespace, Long> missingBytes = new HashMap<>();
@@ -66,7 +70,9 @@ final class Reload {
       Supplier<View> store,
       BooleanSupplier stopped,
       long revision,
-      long maxSortedBytes) {
+      long maxSortedBytes,
+      Iterable<LargeDelete> largeDeletes) {
+    this.largeDeletes = largeDeletes;
     this.index = index;
     this.sources = index.sources();
     this.store = store;
@@ -142,9 +148,23 @@ final class Reload {
         index.keys(),
         (key, snapshot) -> {
           if (snapshot.get(key, Long.MAX_VALUE, false) == null) {
-            index.delete(key, revision);
+            index.delete(key, revision, largeDeleteOf(key, snapshot));
           }
         });
+  }
+
+  /** Returns the latest large delete that removed a key, or null if the history shows none. */
+  private @Nullable Deletion largeDeleteOf(byte[] key, Snapshot snapshot) {
+    Deletion found = null;
+    for (LargeDelete delete : largeDeletes) {
+      if (delete.fromRevision >= snapshot.state().compactRevision()
+          && delete.deletion.revision() <= snapshot.state().revision()
+          && snapshot.get(key, delete.fromRevision, false) != null
+          && snapshot.get(key, delete.deletion.revision(), false) == null) {
+        found = delete.deletion;
+      }
+    }
+    return found;
   }
 
   private void countMissing(byte[] key, VersionCursor cursor) {

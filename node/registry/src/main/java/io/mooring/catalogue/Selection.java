@@ -146,6 +146,7 @@ public final class Selection {
     Instance after = change.after() != null && has(change.after()) ? change.after() : null;
     return before == null && after == null
         ? null
-        : new Change(change.service(), before, after, change.revision(), change.unixMs());
+        : new Change(
+            change.service(), before, after, change.revision(), change.unixMs(), change.cause());
   }
 }

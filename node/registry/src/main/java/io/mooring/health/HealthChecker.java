@@ -8,6 +8,7 @@ import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.outage.HoldPolicy;
@@ -310,9 +311,11 @@ final class HealthChecker implements LeaderTask.Duty {
    */
   private Future<Void> edit(CheckTask task, BiFunction<Draft, HealthCheck, @Nullable Draft> edit) {
     HealthCheck known = task.check;
+    Requester member = registrar.member();
+    member.context().markHealthCheck();
     return registrar
         .edit(
-            registrar.member(),
+            member,
             task.instance,
             stored -> {
               HealthCheck check = stored == null ? null : stored.check(known.id());

@@ -9,10 +9,14 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
 import io.mooring.apply.ApplyFixture;
+import io.mooring.apply.DeleteCause;
 import io.mooring.apply.EventBatch;
+import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.config.catalogue.Source;
 import io.mooring.eventloop.ThreadLoop;
@@ -208,12 +212,53 @@ class CatalogueTest {
   }
 
   @Test
+  void aLargeDeleteIsAttributedToItsUser() throws Exception {
+    register(store, "a");
+    for (int i = 0; i < Limits.LARGE_DELETE_KEYS; i++) {
+      put(store, "/s/" + i, "");
+    }
+    store.run();
+    start(1 << 20);
+
+    DeleteRangeRequest.Builder delete =
+        DeleteRangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("/s"))
+            .setRangeEnd(ByteString.copyFromUtf8("/t"));
+    store.add(Command.newBuilder().setUser("alice").setDeleteRange(delete).build());
+    store.run();
+
+    assertThat(catalogue.departureLog().upTo(current().revision()))
+        .extracting(Change::cause)
+        .containsExactly(new DeleteCause(DeleteCause.Kind.KEY_DELETED, "alice"));
+    assertThat(catalogue.reloads()).isEqualTo(2);
+  }
+
+  @Test
+  void aTransactionWithoutAPurposeHasAnUnknownCause() throws Exception {
+    register(store, "a");
+    store.run();
+    start(1 << 20);
+
+    DeleteRangeRequest.Builder delete =
+        DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("/services/pay/a"));
+    TxnRequest.Builder txn =
+        TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete));
+    store.add(Command.newBuilder().setUser("root").setTxn(txn).build());
+    store.run();
+
+    assertThat(catalogue.departureLog().upTo(current().revision()))
+        .extracting(Change::cause)
+        .containsExactly(DeleteCause.UNKNOWN);
+  }
+
+  @Test
   void aLargeDeleteIsReadOnlyIfItMayHaveFollowedKeys() throws Exception {
     start(1 << 20);
     View view = store.driver.view();
     for (String prefix : List.of("/registry/", "/s")) {
       KeyRange unlisted = KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix));
-      catalogue.offer(new EventBatch(view.revision() - 1, view, List.of(), unlisted));
+      catalogue.offer(
+          new EventBatch(view.revision() - 1, view, List.of(), unlisted, DeleteCause.UNKNOWN));
       current();
     }
     assertThat(catalogue.reloads()).isEqualTo(2);

@@ -83,7 +83,7 @@ public final class KvService {
 
   /** Serves KV.Txn. A transaction that only reads is answered like a range, without a proposal. */
   public Future<ReplyBuffer> txn(CallContext call, TxnRequest request) {
-    Claim ofMove = InstanceMoves.claimOf(request);
+    Claim ofMove = InstanceTransactions.claimOf(request);
     return txn(ofMove == Claim.NONE ? call : call.onReserve(ofMove), request, limits.maxTxnOps());
   }
 
@@ -108,7 +108,15 @@ public final class KvService {
     stats.countTxn();
     return TxnShape.readOnly(request)
         ? readOnlyTxn(context, request)
-        : write(context, Command.newBuilder().setTxn(request));
+        : write(
+            context, Command.newBuilder().setTxn(request).setPurpose(purposeOf(context, request)));
+  }
+
+  private static Command.Purpose purposeOf(CallContext context, TxnRequest request) {
+    if (!InstanceTransactions.isDeregistration(request)) {
+      return Command.Purpose.OTHER;
+    }
+    return context.isHealthCheck() ? Command.Purpose.HEALTH_CHECK : Command.Purpose.DEREGISTRATION;
   }
 
   private Future<ReplyBuffer> readOnlyTxn(CallContext context, TxnRequest request) {

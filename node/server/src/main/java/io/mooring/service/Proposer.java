@@ -45,6 +45,9 @@ public final class Proposer {
    */
   private static final int ETCD_HEADER_BYTES = 14;
 
+  /** The size of a command's purpose, which does not count toward the client's limit. */
+  private static final int PURPOSE_BYTES = 2;
+
   private final Consensus consensus;
   private final AccessControl access;
   private final HeaderWriter headers;
@@ -137,7 +140,9 @@ public final class Proposer {
 
   private Future<Outcome> submit(CallContext context, Command built) {
     // Consensus has a larger limit of its own, which also holds for what the member proposes.
-    if (built.getSerializedSize() + ETCD_HEADER_BYTES > limits.maxRequestBytes()) {
+    int requestBytes =
+        built.getSerializedSize() - (built.getPurposeValue() == 0 ? 0 : PURPOSE_BYTES);
+    if (requestBytes + ETCD_HEADER_BYTES > limits.maxRequestBytes()) {
       // etcd reports a backlog before the size. Consensus does so for commands that fit.
       return consensus.backlogged()
           ? refuseForBacklog(context)

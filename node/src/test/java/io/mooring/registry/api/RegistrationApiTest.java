@@ -94,7 +94,7 @@ class RegistrationApiTest {
 
     assertThat(api.call("POST deregister", name + "}").getBoolean("deleted")).isTrue();
     assertThat(api.each("problems?namespace=quiet", "reason"))
-        .containsExactly("the last instance, a, was removed");
+        .containsExactly("the last instance, a, left: deregistered");
     assertThat(
             api.rpc(
                     "kv/range",
@@ -131,7 +131,7 @@ class RegistrationApiTest {
         .endsWith("09");
     api.rpc("lease/revoke", "{'ID':9}");
     assertThat(api.each("problems?namespace=leased", "reason"))
-        .containsExactly("the last instance, a, stopped: its lease expired or was revoked");
+        .containsExactly("the last instance, a, left: lease revoked");
   }
 
   @Test

@@ -458,6 +458,7 @@ public final class ApplyDriver implements Applier {
       WriteBatch open, Entry entry, Command command, @Nullable Reply<Outcome> reply) {
     InlineReadBudget budget = InlineReadBudget.of(reply != null);
     long beganNs = loop.nowNs();
+    effects.beginCommand(command);
     Outcome outcome = machine.apply(open, entry.index(), entry.term(), command, effects, budget);
     long tookNs = loop.nowNs() - beganNs;
     batchBytes += budget.spentBytes();
@@ -568,7 +569,9 @@ public final class ApplyDriver implements Applier {
     if (now.compactRevision() > before.compactRevision()) {
       meter.compactionBegan(now.compactRevision(), loop.nowNs());
     }
-    EventBatch events = new EventBatch(before.revision(), now, effects.takeRevisions(), unlisted);
+    DeleteCause cause = unlisted == null ? DeleteCause.UNKNOWN : effects.deleteCause();
+    EventBatch events =
+        new EventBatch(before.revision(), now, effects.takeRevisions(), unlisted, cause);
     for (EventSink sink : eventSinks) {
       // If a hub's queue is full, it marks its watchers as unsynced, and they catch up from the
       // engine.

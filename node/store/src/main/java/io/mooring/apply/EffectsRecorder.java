@@ -1,5 +1,6 @@
 package io.mooring.apply;
 
+import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.IssueToken;
 import io.mooring.base.MemoryAccount;
 import io.mooring.machine.Effects;
@@ -23,6 +24,8 @@ final class EffectsRecorder implements Effects {
   private List<RevisionEvents> revisions = new ArrayList<>();
   private List<ChangeEvent> current = new ArrayList<>();
   private long currentRevision;
+  private DeleteCause currentCause = DeleteCause.UNKNOWN;
+  private Command command = Command.getDefaultInstance();
   private List<LeaseDelta.Change> leaseChanges = new ArrayList<>();
   private long changeBytes;
   private long putBytes;
@@ -44,6 +47,16 @@ final class EffectsRecorder implements Effects {
     currentRevision = 0;
   }
 
+  /** Sets the command that makes the following changes. */
+  void beginCommand(Command next) {
+    command = next;
+  }
+
+  /** Returns the cause of the latest command's deletes, until {@link #takeRevisions} is called. */
+  DeleteCause deleteCause() {
+    return DeleteCause.of(command);
+  }
+
   /** Returns the estimated heap that the batch's rows use in the engine. */
   long changeBytes() {
     return changeBytes;
@@ -57,7 +70,7 @@ final class EffectsRecorder implements Effects {
   /** Returns and clears the batch's events, grouped by revision. */
   List<RevisionEvents> takeRevisions() {
     previousMemory.resize(0); // the event queues account for them from now on
-
+    command = Command.getDefaultInstance(); // it retains its log entry
     endRevision();
     if (revisions.isEmpty()) {
       return List.of();
@@ -98,6 +111,9 @@ final class EffectsRecorder implements Effects {
   @Override
   public void delete(long revision, byte[] key, byte @Nullable [] previous, boolean previousKnown) {
     eventsAt(revision).add(ChangeEvent.delete(key, previous, previousKnown));
+    if (currentCause.kind() == DeleteCause.Kind.UNKNOWN) {
+      currentCause = deleteCause();
+    }
     changeBytes += Footprint.CHANGE_BYTES + key.length;
     countPrevious(previous);
   }
@@ -147,7 +163,8 @@ final class EffectsRecorder implements Effects {
 
   private void endRevision() {
     if (!current.isEmpty()) {
-      revisions.add(new RevisionEvents(currentRevision, current));
+      revisions.add(new RevisionEvents(currentRevision, current, currentCause));
+      currentCause = DeleteCause.UNKNOWN;
       current = new ArrayList<>(1);
     }
   }

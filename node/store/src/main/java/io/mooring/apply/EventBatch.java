@@ -14,12 +14,17 @@ import org.jspecify.annotations.Nullable;
  * @param revisions ascending and immutable; empty if the batch changed no keys
  * @param unlisted null unless the batch has too many events to list. In that case this range covers
  *     all changed keys, and their events must be read from the engine
+ * @param unlistedCause the cause of the deletes in {@code unlisted}
  */
 public record EventBatch(
-    long fromRevision, View view, List<RevisionEvents> revisions, @Nullable KeyRange unlisted) {
+    long fromRevision,
+    View view,
+    List<RevisionEvents> revisions,
+    @Nullable KeyRange unlisted,
+    DeleteCause unlistedCause) {
 
   /** Creates a batch that lists all its events. */
   public EventBatch(long fromRevision, View view, List<RevisionEvents> revisions) {
-    this(fromRevision, view, revisions, null);
+    this(fromRevision, view, revisions, null, DeleteCause.UNKNOWN);
   }
 }

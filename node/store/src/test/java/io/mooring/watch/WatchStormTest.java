@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.testing.Covers;
+import io.mooring.apply.DeleteCause;
 import io.mooring.apply.EventBatch;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.Resources;
@@ -111,7 +112,10 @@ class WatchStormTest {
           RangeTombstoneEngine preview = new RangeTombstoneEngine(world.engine);
           preview.begin().commit(1, 1, 2, -1);
           View after = View.of(preview);
-          assertThat(world.hub.offer(new EventBatch(1, after, List.of(), deleted))).isTrue();
+          assertThat(
+                  world.hub.offer(
+                      new EventBatch(1, after, List.of(), deleted, DeleteCause.UNKNOWN)))
+              .isTrue();
         });
     world.sim.runReady();
 

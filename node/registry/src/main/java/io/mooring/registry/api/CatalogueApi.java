@@ -48,6 +48,7 @@ public final class CatalogueApi {
       ReaderPool readers,
       HttpMemory budget,
       Function<CallContext, Future<long[]>> heldLeases,
+      DepartureSync departures,
       AtomicInteger streams) {}
 
   private final Loop loop;
@@ -78,6 +79,19 @@ public final class CatalogueApi {
 
   Future<Buffer> list(CallContext context, Arguments arguments, Function<Lists, JsonObject> list) {
     return lists(context, arguments).compose(lists -> offLoop(() -> encode(list.apply(lists))));
+  }
+
+  Future<Buffer> changes(CallContext context, Arguments arguments) {
+    // Authenticate first, so that only users can cause queries to other members.
+    return service
+        .reader(context)
+        .compose(user -> shared.departures().pull(loop))
+        .compose(
+            unresponsive ->
+                list(
+                    context,
+                    arguments,
+                    lists -> lists.changes(catalogue.departureLog(), unresponsive)));
   }
 
   Future<Buffer> problems(CallContext context, Arguments arguments) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import io.mooring.apply.DeleteCause;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
 import io.mooring.catalogue.Control;
@@ -31,8 +32,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the API's JSON for one user, omitting overrides that the user may not read. */
@@ -113,27 +116,25 @@ public final class CatalogueJson {
   }
 
   JsonObject problem(Problem problem, StatusTimes times) {
+    Change departure = problem.departure();
     OptionalLong since =
-        problem.kind() == Problem.Kind.VANISHED
-            ? OptionalLong.of(problem.unixMs())
+        departure != null
+            ? OptionalLong.of(departure.unixMs())
             : times.unixMs(problem.service(), problem.example());
     return service(problem.service().name(), problem.tally())
         .put("problem", problem.kind().text())
         .put("reason", reason(problem))
         .put("since", since.isEmpty() ? null : Instant.ofEpochMilli(since.getAsLong()).toString())
         .put(
-            "time",
-            problem.unixMs() == 0 ? null : Instant.ofEpochMilli(problem.unixMs()).toString());
+            "time", departure == null ? null : Instant.ofEpochMilli(departure.unixMs()).toString());
   }
 
   private String reason(Problem problem) {
     Instance instance = problem.example();
-    if (problem.kind() == Problem.Kind.VANISHED) {
-      boolean ended =
-          instance.leaseId() != 0 && reader.view().leases().get(instance.leaseId()) == null;
-      return "the last instance, "
-          + instance.id()
-          + (ended ? ", stopped: its lease expired or was revoked" : ", was removed");
+    Change departure = problem.departure();
+    if (departure != null) {
+      DeleteCause cause = Objects.requireNonNullElse(departure.cause(), DeleteCause.UNKNOWN);
+      return "the last instance, " + instance.id() + ", left: " + describe(cause, instance);
     }
     Control control = instance.control();
     String cause =
@@ -148,6 +149,22 @@ public final class CatalogueJson {
         + " is "
         + instance.status().name().toLowerCase(Locale.ROOT)
         + (cause.isEmpty() ? "" : ": " + cause);
+  }
+
+  private static String describe(DeleteCause cause, Instance instance) {
+    String byUser = cause.user().isEmpty() ? "" : " by " + cause.user();
+    return switch (cause.kind()) {
+      case LEASE_EXPIRED -> "lease expired";
+      case LEASE_REVOKED -> "lease revoked" + byUser;
+      case DEREGISTERED -> "deregistered" + byUser;
+      case KEY_DELETED -> "key deleted" + byUser;
+      case HEALTH_CHECK ->
+          instance.checks().stream()
+              .filter(HealthCheck::leadsToRemoval)
+              .map(check -> check.id() + (check.reason().isEmpty() ? "" : ": " + check.reason()))
+              .collect(Collectors.joining("; ", "removed by a health check (", ")"));
+      case UNKNOWN -> "cause unknown";
+    };
   }
 
   private boolean mayRead(Control control) {
@@ -181,6 +198,12 @@ public final class CatalogueJson {
             .put("time", Instant.ofEpochMilli(change.unixMs()).toString())
             .put("revision", change.revision())
             .put("instance", instance(change.service(), change.instance()));
+    DeleteCause cause = change.cause();
+    if (cause != null) {
+      json.put("cause", cause.kind().text())
+          .put("user", cause.user().isEmpty() ? null : cause.user())
+          .put("reason", describe(cause, change.instance()));
+    }
     return before != null && change.after() != null
         ? json.put("previous", instance(change.service(), before))
         : json;

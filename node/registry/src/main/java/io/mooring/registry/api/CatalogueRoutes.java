@@ -56,7 +56,7 @@ public final class CatalogueRoutes extends JsonApi {
     SERVICES("GET", "services", "namespace search meta limit page"),
     INSTANCES("GET", "instances", "namespace service id search status meta held ttl limit page"),
     PROBLEMS("GET", "problems", "namespace limit"),
-    CHANGES("GET", "changes", "namespace service meta limit"),
+    CHANGES("GET", "changes", "namespace service meta departed limit"),
     WATCH("GET", "watch", "namespace service meta revision cluster"),
     CONTROLS("GET", "controls", "namespace service orphaned limit page"),
     SKIPPED("GET", "skipped", "namespace limit page"),
@@ -158,7 +158,7 @@ public final class CatalogueRoutes extends JsonApi {
     return switch (route) {
       case SERVICES -> ok(api.list(context, arguments, Lists::services));
       case INSTANCES -> ok(api.instances(context, arguments));
-      case CHANGES -> ok(api.list(context, arguments, Lists::changes));
+      case CHANGES -> ok(api.changes(context, arguments));
       case WATCH ->
           api.watch(context, arguments, exchange.routing())
               .map(open -> countStream(exchange, arguments));

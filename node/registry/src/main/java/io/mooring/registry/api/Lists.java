@@ -6,7 +6,7 @@ import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
 import io.mooring.catalogue.Control;
-import io.mooring.catalogue.History;
+import io.mooring.catalogue.DepartureLog;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Problem;
@@ -236,24 +236,31 @@ final class Lists {
         view, namespace, "instances", found -> json.instance(found.service, found.instance));
   }
 
-  JsonObject changes() {
+  JsonObject changes(DepartureLog departures, List<String> unresponsive) {
     Selection selection = selection(reader, arguments);
     String service = arguments.optional("service");
+    boolean onlyDeparted = arguments.isTrue("departed");
     int limit = Page.limit(arguments);
+    List<Change> newest =
+        RecentChanges.merge(
+            view.history(),
+            departures.upTo(view.revision()),
+            change ->
+                onlyDeparted && change.cause() == null
+                    ? null
+                    : selection.view(change, namespace, service),
+            limit + 1);
     CatalogueJson json = new CatalogueJson(reader);
-    History history = view.history();
     JsonArray changes = new JsonArray();
     long bytes = 0;
-    for (long number = history.end() - 1;
-        number >= history.start() && changes.size() < limit && bytes < Page.MAX_BYTES;
-        number--) {
-      Change change = selection.view(history.get(number), namespace, service);
-      if (change != null) {
-        changes.add(json.change(change));
-        bytes += change.sizeBytes();
-      }
+    for (int i = 0; i < Math.min(limit, newest.size()) && bytes < Page.MAX_BYTES; i++) {
+      changes.add(json.change(newest.get(i)));
+      bytes += newest.get(i).sizeBytes();
     }
-    return CatalogueJson.header(view, namespace).put("changes", changes);
+    return CatalogueJson.header(view, namespace)
+        .put("changes", changes)
+        .put("truncated", changes.size() < newest.size())
+        .put("unresponsive", new JsonArray(unresponsive));
   }
 
   JsonObject controls() {

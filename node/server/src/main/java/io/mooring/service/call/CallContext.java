@@ -17,6 +17,7 @@ public sealed class CallContext {
   private final boolean requireLeader;
   private volatile boolean abandoned;
   private @Nullable Origin origin;
+  private boolean healthCheck;
 
   /** Creates the context of a call that has just arrived. */
   public CallContext(Loop loop, long deadlineNs, Credentials credentials, boolean requireLeader) {
@@ -68,6 +69,16 @@ public sealed class CallContext {
     origin = call;
   }
 
+  /** Whether the member is acting on the result of a health check. */
+  public final boolean isHealthCheck() {
+    return healthCheck;
+  }
+
+  /** Sets {@link #isHealthCheck}, before the context is passed to a service. */
+  public final void markHealthCheck() {
+    healthCheck = true;
+  }
+
   /**
    * Returns the context of a request with the same {@link #origin}, which goes on if this call is
    * abandoned.
@@ -110,6 +121,7 @@ public sealed class CallContext {
   public final CallContext onReserve(Reserve.Claim claim) {
     CallContext claiming = new OnReserve(this, claim);
     claiming.origin = origin;
+    claiming.healthCheck = healthCheck;
     return claiming;
   }
 

@@ -40,7 +40,7 @@ class OnCallIT {
       browser.awaitText(".verdict", "Needs attention", "2 services are unhealthy");
       browser.awaitText(".problems li:first-child", "zulu", "0 of 1 up", "z is down: " + MARKUP);
       browser.awaitText(".problems li:first-child", "· since ");
-      browser.awaitText(".problems li:last-child", "app-77", "No instances since", "was removed");
+      browser.awaitText(".problems li:last-child", "app-77", "No instances since", "key deleted");
       browser.checkAccessibility();
 
       api.put("/namespaces/test/services/cart/c", "{'Addr':'h:1'}", 0);
@@ -148,7 +148,7 @@ class OnCallIT {
       browser.press("Remove 10.0.0.7:5432");
       browser.awaitText("dialog", "(weight 25) is kept");
       browser.press("Remove");
-      browser.awaitText(".problems", "db", "was removed");
+      browser.awaitText(".problems", "db", "left: deregistered");
 
       browser.press("Add instance");
       browser.type("[name=endpoint]", "postgres://10.0.0.7:5432");

@@ -49,7 +49,7 @@ class ServicesPageIT {
     browser.awaitText(ROWS, "10.0.0.1:80");
 
     cluster.rpc("lease/revoke", JsonObject.of("ID", Long.toString(lease)));
-    browser.awaitText(".timeline li:first-child", "10.0.0.1:80 deregistered");
+    browser.awaitText(".timeline li:first-child", "10.0.0.1:80 left: lease revoked");
     browser.awaitNoText(ROWS, "10.0.0.1:80");
     browser.awaitText(".service-list [aria-current]", "1 up");
   }

@@ -190,7 +190,7 @@ class ServicesPage extends Page {
     const filter = this.#filter;
     const [dns, watchers] = [this.#dns.value, this.#watchers.value];
     const history = html`<mc-timeline .changes=${timeline} .service=${filter.service}
-      .live=${this.streaming}></mc-timeline>`;
+      .live=${this.streaming} .unresponsive=${this.#live.unresponsive}></mc-timeline>`;
     // If the lists have failed too, their notice covers the whole page.
     return html`
       ${error ? nothing : staleNotice(this.#problems)} ${problemsCard(this.#problems.value)}

@@ -25,6 +25,8 @@ export class LiveCatalogue {
   instances = null;
   /** @type {Change[]} The newest first. */
   timeline = [];
+  /** @type {string[]} The members that did not respond when the timeline was read. */
+  unresponsive = [];
   /** @type {unknown} */
   error = null;
   /** When the lists were last read, in milliseconds since 1970. */
@@ -148,9 +150,10 @@ export class LiveCatalogue {
 
   async #loadTimeline() {
     const { service, meta } = this.#filter;
-    /** @type {{revision: number, changes: Change[]}} */
+    /** @type {{revision: number, changes: Change[], unresponsive: string[]}} */
     const list = await this.#get('changes', { service, meta, limit: TIMELINE_LIMIT });
     const newer = this.#since(list.revision).filter((change) => inScope(change.instance, this.#filter));
+    this.unresponsive = list.unresponsive;
     const all = [...newer.reverse(), ...list.changes];
     this.timeline = [...new Map(all.map((change) => [changeKey(change), change])).values()].slice(0, TIMELINE_LIMIT);
   }

@@ -51,6 +51,7 @@
  * @property {number} revision
  * @property {Instance} instance
  * @property {Instance} [previous]
+ * @property {string} [reason] Why the instance left the catalog.
  */
 
 /** @typedef {{revision: number, incomplete: boolean, total: number, nextPage: string | null}} List */

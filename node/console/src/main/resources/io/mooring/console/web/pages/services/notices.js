@@ -57,7 +57,7 @@ export function notices(services, { held, skipped, orphaned }, undrain) {
     ${drains.length
       ? notice(
           'info',
-          'Some drained instances have deregistered. They will still be drained if they register again.',
+          'Some drained instances have left. They will still be drained if they register again.',
           items('Show instances', drains.length, drains, (control) =>
               html`<span class="mono">${control.id}</span> of ${control.service}
                 <button class="small" aria-label="Undrain ${control.id}" @click=${() => undrain(control)}>

@@ -26,6 +26,7 @@ class Timeline extends Element {
     changes: { attribute: false },
     service: {},
     live: { attribute: false },
+    unresponsive: { attribute: false },
     paused: { state: true },
   };
 
@@ -37,6 +38,8 @@ class Timeline extends Element {
     this.service = '';
     /** Whether the stream of changes is open. */
     this.live = true;
+    /** @type {string[]} The members whose departures may be missing. */
+    this.unresponsive = [];
     /** @type {Change[] | null} What is shown while it is paused. */
     this.paused = null;
   }
@@ -53,7 +56,10 @@ class Timeline extends Element {
     const toggle = html`<button class="small quiet" @click=${() => (this.paused = this.paused ? null : this.changes)}>
       ${icon(this.paused ? 'play' : 'pause')} ${this.paused ? 'Resume' : 'Pause'}
     </button>`;
-    const hint = this.paused ? 'Paused' : this.live ? 'Live' : 'Out of date: reconnecting';
+    const state = this.paused ? 'Paused' : this.live ? 'Live' : 'Out of date: reconnecting';
+    const hint = this.unresponsive.length
+      ? `${state}. Earlier departures may be missing: ${this.unresponsive.join(', ')} did not respond`
+      : state;
     return card(
       { title: 'Timeline', hint, actions: toggle, flush: true },
       changes.length === 0
@@ -84,11 +90,13 @@ class Timeline extends Element {
 }
 
 /** @param {Change} change */
-function describe({ type, instance, previous }) {
+function describe({ type, instance, previous, reason: cause }) {
   const status = STATUSES[instance.status][0].toLowerCase();
-  if (type !== 'changed') {
-    const event = type === 'arrived' ? 'registered' : 'deregistered';
-    return type === 'arrived' && instance.status !== 'UP' ? `${event} (${status})` : event;
+  if (type === 'left') {
+    return cause ? `left: ${cause}` : 'no longer matches the filter';
+  }
+  if (type === 'arrived') {
+    return instance.status === 'UP' ? 'registered' : `registered (${status})`;
   }
   if (previous?.status !== instance.status) {
     const reason = instance.status === 'UP' ? '' : statusReasons(instance).join('; ');

@@ -11,15 +11,33 @@ import io.mooring.base.Limits;
 import io.mooring.client.internal.NamespaceKeys;
 
 /**
- * Recognizes the transaction that moves an instance between its serving key and its standby key. An
- * application that manages its own key, as the Java client does, changes its status this way. It
- * must be able to take itself out of service, and return to service, even when the store is full.
+ * Recognizes the transactions that change an instance's status or deregister it. The Java client
+ * writes its own keys, so a member can identify them only by their form.
  */
-final class InstanceMoves {
+final class InstanceTransactions {
 
-  private InstanceMoves() {}
+  private InstanceTransactions() {}
 
-  /** Returns a move's claim on the reserve, or {@code NONE} for any other transaction. */
+  /**
+   * Returns whether a transaction is a deregistration by the Java client or a registry API. Both
+   * compare an instance's serving and standby keys, and then only delete keys.
+   */
+  static boolean isDeregistration(TxnRequest txn) {
+    return txn.getCompareCount() >= 2
+        && txn.getSuccessCount() > 0
+        && txn.getSuccessList().stream().allMatch(InstanceTransactions::deletesOneKey)
+        && areKeysOfOneInstance(
+            txn.getCompare(0).getKey().toStringUtf8(), txn.getCompare(1).getKey().toStringUtf8());
+  }
+
+  private static boolean deletesOneKey(RequestOp op) {
+    return op.hasRequestDeleteRange() && op.getRequestDeleteRange().getRangeEnd().isEmpty();
+  }
+
+  /**
+   * Returns the claim on the reserve if a transaction moves an instance between its serving and
+   * standby keys, which must work in a full store. Returns {@code NONE} for any other transaction.
+   */
   static Claim claimOf(TxnRequest txn) {
     if (txn.getSuccessCount() != 2
         || !txn.getSuccess(0).hasRequestPut()

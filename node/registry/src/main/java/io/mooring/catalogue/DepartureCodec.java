@@ -1,0 +1,91 @@
+package io.mooring.catalogue;
+
+import io.mooring.apply.DeleteCause;
+import io.mooring.base.Check;
+import io.mooring.catalogue.Instance.Registration;
+import io.mooring.client.internal.InstanceRecord;
+import io.mooring.client.internal.JsonFields;
+import io.mooring.config.catalogue.Layout;
+import io.mooring.config.catalogue.Source;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.LinkedHashMap;
+import java.util.stream.Stream;
+
+/**
+ * The JSON in which members exchange the entries of their {@link DepartureLog}s. Members of
+ * different releases read it, so fields may only be added.
+ */
+public final class DepartureCodec {
+
+  private DepartureCodec() {}
+
+  public static JsonObject encode(Change departure) {
+    Instance instance = departure.instance();
+    DeleteCause cause = Check.present(departure.cause(), "the cause of a departure");
+    InstanceRecord ownFields = InstanceRecord.of(new JsonObject(), true);
+    ownFields.setVia(instance.origin().via());
+    ownFields.setChecks(instance.checks().stream().map(HealthCheck::toStored).toList());
+    return new JsonObject()
+        .put("revision", departure.revision())
+        .put("unixMs", departure.unixMs())
+        .put("cause", cause.kind().text())
+        .put("user", cause.user())
+        .put("namespace", departure.service().namespace().name())
+        .put("service", departure.service().name())
+        .put("key", instance.key())
+        .put("prefix", instance.source().prefix())
+        .put("prefixLayout", instance.source().layout().text())
+        .put("lease", instance.leaseId())
+        .put("modRevision", instance.modRevision())
+        .put("layout", instance.layout().text())
+        .put("urls", new JsonArray(instance.urls()))
+        .put("version", instance.version())
+        .put("metadata", new JsonObject(new LinkedHashMap<>(instance.metadata())))
+        .put("weight", instance.weight())
+        .put("priority", instance.priority())
+        .put("status", instance.status().name())
+        .put("ownFields", ownFields.encode());
+  }
+
+  /** Throws a {@link RuntimeException} if the JSON is malformed. */
+  public static Change decode(JsonObject json) {
+    Registration registration =
+        new Registration(
+                layout(json.getString("layout")),
+                json.getJsonArray("urls").stream().map(String.class::cast).toList(),
+                json.getString("version"),
+                JsonFields.strings(json, "metadata"),
+                json.getInteger("weight"),
+                json.getInteger("priority"),
+                Status.valueOf(json.getString("status")))
+            .withOwnFields(InstanceRecord.parse(json.getString("ownFields"), true));
+    Instance instance =
+        new Instance(
+            json.getBinary("key"),
+            new Source(layout(json.getString("prefixLayout")), json.getString("prefix")),
+            json.getLong("lease"),
+            json.getLong("modRevision"),
+            registration);
+    DeleteCause.Kind kind =
+        Stream.of(DeleteCause.Kind.values())
+            .filter(known -> known.text().equals(json.getString("cause")))
+            .findAny()
+            .orElse(DeleteCause.Kind.UNKNOWN);
+    return new Change(
+        new ServiceName(Namespace.of(json.getString("namespace")), json.getString("service")),
+        instance,
+        null,
+        json.getLong("revision"),
+        json.getLong("unixMs"),
+        new DeleteCause(kind, json.getString("user")));
+  }
+
+  private static Layout layout(String name) {
+    Layout layout = Layout.named(name);
+    if (layout == null) {
+      throw new IllegalArgumentException("unknown layout");
+    }
+    return layout;
+  }
+}

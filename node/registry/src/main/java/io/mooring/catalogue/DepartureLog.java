@@ -1,0 +1,159 @@
+package io.mooring.catalogue;
+
+import io.mooring.api.storage.tree.PersistentTree;
+import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.api.storage.tree.TreeEditor;
+import io.mooring.base.Check;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The deletions of instances that this member has applied or copied from other members, with their
+ * causes. It is separate from the {@link History}, which other changes soon fill, and to which
+ * earlier revisions cannot be added. Each entry includes the instance, so compaction does not
+ * affect it.
+ *
+ * <p>When it is full, it evicts departures that are more than an hour old, and then the oldest of
+ * the service that has the most. A mass expiry or a crash loop in one service therefore does not
+ * displace the departures of the others.
+ *
+ * <p>Only the catalog's thread writes. The public methods are thread-safe.
+ */
+public final class DepartureLog {
+
+  private static final long PROTECTED_MS = TimeUnit.HOURS.toMillis(1);
+
+  /** The heap for an entry's cause and its nodes in the indexes. */
+  private static final int ENTRY_BYTES = 128;
+
+  private final long maxBytes;
+  private final LongSupplier unixMs;
+
+  /** Keyed by {@link #positionOf}. */
+  private final TreeEditor<Change> departures = PersistentTree.<Change>empty().edit();
+
+  private volatile PersistentTree<Change> published = PersistentTree.empty();
+
+  /** The positions of each service's departures. */
+  private final Map<ServiceName, NavigableSet<byte[]>> byService = new HashMap<>();
+
+  /** The values of {@link #byService}. Each must be removed from this set while it changes. */
+  private final NavigableSet<NavigableSet<byte[]>> largestFirst =
+      new TreeSet<>(
+          Comparator.<NavigableSet<byte[]>>comparingInt(positions -> -positions.size())
+              .thenComparing(NavigableSet::first, Arrays::compareUnsigned));
+
+  private long bytes;
+
+  DepartureLog(long maxBytes, LongSupplier unixMs) {
+    this.maxBytes = maxBytes;
+    this.unixMs = unixMs;
+  }
+
+  /** Returns the revision and key, which identify and order departures equally on all members. */
+  public static byte[] positionOf(Change departure) {
+    return position(departure.revision(), departure.instance().key());
+  }
+
+  private static byte[] position(long revision, byte[] key) {
+    return ByteBuffer.allocate(Long.BYTES + key.length).putLong(revision).put(key).array();
+  }
+
+  /** Returns the departures from a position on, oldest first, until their size reaches a limit. */
+  public List<Change> from(byte[] position, long pageBytes) {
+    List<Change> page = new ArrayList<>();
+    long usedBytes = 0;
+    TreeCursor<Change> cursor = published.cursor(position, null);
+    while (usedBytes < pageBytes && cursor.next()) {
+      page.add(cursor.value());
+      usedBytes += sizeBytes(cursor.value());
+    }
+    return page;
+  }
+
+  /** Returns the departures up to and including a revision, newest first. */
+  public List<Change> upTo(long revision) {
+    List<Change> found = new ArrayList<>();
+    TreeCursor<Change> cursor = published.cursor(new byte[0], position(revision + 1, new byte[0]));
+    while (cursor.next()) {
+      found.add(cursor.value());
+    }
+    Collections.reverse(found);
+    return found;
+  }
+
+  /**
+   * Adds departures and publishes them together. Of two records of the same departure it keeps the
+   * earlier one, because a lagging member applies a delete late.
+   */
+  void addAll(List<Change> added) {
+    for (Change departure : added) {
+      byte[] position = positionOf(departure);
+      Change known = departures.get(position);
+      if (known == null || departure.unixMs() < known.unixMs()) {
+        if (known != null) {
+          remove(position);
+        }
+        add(position, departure);
+      }
+      while (bytes > maxBytes) {
+        remove(nextToEvict());
+      }
+    }
+    if (!added.isEmpty()) {
+      published = departures.freeze();
+    }
+  }
+
+  private byte[] nextToEvict() {
+    TreeCursor<Change> oldest = departures.cursor(new byte[0], null);
+    return oldest.next() && unixMs.getAsLong() - oldest.value().unixMs() > PROTECTED_MS
+        ? oldest.key()
+        : largestFirst.first().first();
+  }
+
+  private void add(byte[] position, Change departure) {
+    departures.put(position, departure);
+    bytes += sizeBytes(departure);
+    NavigableSet<byte[]> positions =
+        byService.computeIfAbsent(
+            departure.service(), service -> new TreeSet<>(Arrays::compareUnsigned));
+    if (!positions.isEmpty()) {
+      largestFirst.remove(positions);
+    }
+    positions.add(position);
+    largestFirst.add(positions);
+  }
+
+  private void remove(byte[] position) {
+    Change departure = Check.present(departures.remove(position), "a departure");
+    bytes -= sizeBytes(departure);
+    NavigableSet<byte[]> positions =
+        Check.present(byService.get(departure.service()), "the service of a departure");
+    largestFirst.remove(positions);
+    positions.remove(position);
+    if (positions.isEmpty()) {
+      byService.remove(departure.service());
+    } else {
+      largestFirst.add(positions);
+    }
+  }
+
+  private static int sizeBytes(Change departure) {
+    return ENTRY_BYTES + departure.instance().key().length + departure.sizeBytes();
+  }
+
+  long bytes() {
+    return bytes;
+  }
+}

@@ -1,0 +1,150 @@
+package io.mooring.registry.api;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.Change;
+import io.mooring.catalogue.DepartureCodec;
+import io.mooring.catalogue.DepartureLog;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.registry.leader.MemberSurvey;
+import io.mooring.service.inquiry.Inquiries;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies the other members' {@link DepartureLog}s into this member's. Nothing is stored on disk.
+ *
+ * <p>A member pulls once before it opens its client ports, so departures survive a rolling restart.
+ * It also pulls before each list of changes, which fills any gap that a Raft snapshot has left, and
+ * corrects the times of deletes that it applied late. Each pull continues where the last one from
+ * that member ended, and concurrent requests share it. No leader is needed.
+ */
+public final class DepartureSync {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DepartureSync.class);
+
+  private static final String TOPIC = "departures";
+
+  /** Keeps the encoding of a page from delaying other work on the peer loop. */
+  private static final long PAGE_BYTES = 128 << 10;
+
+  private final Loop loop;
+  private final MemberSurvey.Cluster cluster;
+  private final Catalogue catalogue;
+
+  /** Confined to the loop. */
+  private final Map<Long, Peer> peers = new HashMap<>();
+
+  public DepartureSync(Loop loop, MemberSurvey.Cluster cluster, Catalogue catalogue) {
+    this.loop = loop;
+    this.cluster = cluster;
+    this.catalogue = catalogue;
+  }
+
+  /** Serves this member's departures to the other members. */
+  public void addTo(Inquiries inquiries) {
+    inquiries.answer(
+        TOPIC,
+        Need.ROOT,
+        (context, query) -> catalogue.current(context.loop()).map(view -> page(query)));
+  }
+
+  private JsonObject page(JsonObject query) {
+    DepartureLog log = catalogue.departureLog();
+    List<Change> page = log.from(query.getBinary("from"), PAGE_BYTES);
+    JsonArray departures = new JsonArray();
+    page.forEach(departure -> departures.add(DepartureCodec.encode(departure)));
+    boolean more = !page.isEmpty() && !log.from(positionAfter(page), 1).isEmpty();
+    return JsonObject.of("departures", departures, "more", more);
+  }
+
+  private static byte[] positionAfter(List<Change> page) {
+    return KeyRange.successor(DepartureLog.positionOf(page.get(page.size() - 1)));
+  }
+
+  /**
+   * Copies what is new from all other members. Any thread.
+   *
+   * @param caller the loop on which the future completes
+   * @return the names of the members that did not respond; never fails
+   */
+  public Future<List<String>> pull(Loop caller) {
+    Promise<List<String>> unresponsive = caller.promise();
+    loop.execute(() -> pullAll().onComplete(unresponsive));
+    return unresponsive.future();
+  }
+
+  private Future<List<String>> pullAll() {
+    // A member has no name until it has started for the first time.
+    List<Member> others =
+        cluster.consensus().view().members().list().stream()
+            .filter(member -> member.getID() != cluster.memberId() && !member.getName().isEmpty())
+            .toList();
+    peers.keySet().retainAll(others.stream().map(Member::getID).toList());
+    List<Future<String>> failures =
+        others.stream()
+            .map(
+                member ->
+                    peers
+                        .computeIfAbsent(member.getID(), Peer::new)
+                        .pull()
+                        .map("")
+                        .otherwise(member.getName()))
+            .toList();
+    return Future.all(failures)
+        .map(
+            done -> failures.stream().map(Future::result).filter(name -> !name.isEmpty()).toList());
+  }
+
+  private final class Peer {
+    private final long memberId;
+    private byte[] next = new byte[0];
+    private Future<Void> running = Future.succeededFuture();
+
+    Peer(long memberId) {
+      this.memberId = memberId;
+    }
+
+    Future<Void> pull() {
+      if (cluster.links().connectedNs(memberId) < 0) {
+        return Future.failedFuture("not connected");
+      }
+      if (running.isComplete()) {
+        running =
+            nextPage().onFailure(cause -> LOG.debug("failed to copy a member's departures", cause));
+      }
+      return running;
+    }
+
+    private Future<Void> nextPage() {
+      JsonObject query = new JsonObject().put("from", next);
+      return cluster
+          .inquiries()
+          .get()
+          .ask(Requester.member(loop).context(), memberId, TOPIC, query)
+          .compose(this::add);
+    }
+
+    private Future<Void> add(JsonObject page) {
+      List<Change> departures =
+          page.getJsonArray("departures").stream()
+              .map(json -> DepartureCodec.decode((JsonObject) json))
+              .toList();
+      if (!departures.isEmpty()) {
+        catalogue.addDepartures(departures);
+        next = positionAfter(departures);
+      }
+      return page.getBoolean("more") ? nextPage() : Future.succeededFuture();
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package io.mooring.registry.api;
+
+import io.mooring.catalogue.Change;
+import io.mooring.catalogue.History;
+import io.mooring.catalogue.InstanceName;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Merges this member's history with the departure log, which also covers what it has missed. */
+final class RecentChanges {
+
+  private RecentChanges() {}
+
+  /**
+   * Returns the newest changes first.
+   *
+   * @param departures from the departure log, newest first
+   * @param filter returns a change as the reader sees it, or null to omit it
+   */
+  static List<Change> merge(
+      History history,
+      List<Change> departures,
+      Function<Change, @Nullable Change> filter,
+      int limit) {
+    List<Change> merged = new ArrayList<>();
+    Map<InstanceName, List<Change>> logged = new HashMap<>();
+    for (int i = 0; i < departures.size() && merged.size() < limit; i++) {
+      Change visible = filter.apply(departures.get(i));
+      if (visible != null) {
+        merged.add(visible);
+      }
+    }
+    for (Change departure : departures) {
+      logged.computeIfAbsent(nameOf(departure), name -> new ArrayList<>(1)).add(departure);
+    }
+    int end = merged.size() + limit;
+    for (long next = history.end() - 1; next >= history.start() && merged.size() < end; next--) {
+      Change visible = filter.apply(history.get(next));
+      if (visible != null && !isLogged(visible, logged)) {
+        merged.add(visible);
+      }
+    }
+    merged.sort(Comparator.comparingLong(Change::revision).reversed());
+    return merged.subList(0, Math.min(limit, merged.size()));
+  }
+
+  /**
+   * A departure that a reload has found has the reload's revision. The actual delete removed the
+   * last version that this member saw, or a later one before that revision.
+   */
+  private static boolean isLogged(Change change, Map<InstanceName, List<Change>> logged) {
+    long written = change.instance().modRevision();
+    return change.cause() != null
+        && logged.getOrDefault(nameOf(change), List.of()).stream()
+            .anyMatch(
+                other ->
+                    other.instance().modRevision() == written
+                        || (written < other.revision() && other.revision() <= change.revision()));
+  }
+
+  private static InstanceName nameOf(Change change) {
+    return new InstanceName(change.service(), change.instance().id());
+  }
+}

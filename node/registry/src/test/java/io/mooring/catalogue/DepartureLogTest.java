@@ -1,0 +1,95 @@
+package io.mooring.catalogue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.apply.DeleteCause;
+import io.mooring.config.catalogue.Source;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class DepartureLogTest {
+
+  private static final DeleteCause CAUSE = new DeleteCause(DeleteCause.Kind.KEY_DELETED, "alice");
+  private static final long LOG_BYTES = 32 << 10;
+
+  private long unixMs;
+  private long revision;
+  private final CatalogueIndex index =
+      new CatalogueIndex(new Sources(Source.DEFAULTS), 32 * LOG_BYTES, () -> unixMs, key -> null);
+  private final DepartureLog log = index.departureLog();
+
+  DepartureLogTest() {
+    index.publish(revision);
+  }
+
+  private void put(String key, String more) {
+    index.put(key.getBytes(UTF_8), Keys.own("pay", "h:1", more).getBytes(UTF_8), 7, revision);
+  }
+
+  private void delete(String key) {
+    index.delete(key.getBytes(UTF_8), revision, new Deletion(revision, CAUSE));
+  }
+
+  private void registerAndDelete(String name, String more) {
+    revision++;
+    put("/services/" + name, more);
+    revision++;
+    delete("/services/" + name);
+    index.publish(revision);
+  }
+
+  private List<String> logged() {
+    return log.upTo(revision).stream()
+        .map(left -> left.service().name() + "/" + left.instance().id())
+        .toList();
+  }
+
+  @Test
+  void aMassExpiryDisplacesOnlyOldDeparturesAndThoseOfItsOwnService() {
+    registerAndDelete("old/a", "");
+    unixMs += TimeUnit.MINUTES.toMillis(30);
+    registerAndDelete("pay/a", "");
+    unixMs += TimeUnit.MINUTES.toMillis(31);
+    for (int i = 0; i < 1_000; i++) {
+      registerAndDelete("storm/" + i, "");
+    }
+
+    assertThat(logged()).startsWith("storm/999").endsWith("pay/a").doesNotContain("storm/0");
+    assertThat(log.bytes()).isBetween(LOG_BYTES / 2, LOG_BYTES);
+  }
+
+  @Test
+  void aMoveIsNotADepartureInEitherOrder() {
+    revision++;
+    put("/services/pay/a", "");
+    revision++;
+    put("/mooring/registry/standby/pay/a", "");
+    delete("/services/pay/a");
+    revision++;
+    delete("/mooring/registry/standby/pay/a");
+    put("/services/pay/a", "");
+    index.publish(revision);
+
+    assertThat(logged()).isEmpty();
+  }
+
+  @Test
+  void aCopyEqualsTheOriginalAndTheEarliestTimeWins() {
+    unixMs = 2_000;
+    registerAndDelete(
+        "pay/a", ",'via':'consul','checks':[{'id':'ttl','ttlSeconds':5,'status':'critical'}]");
+    Change own = log.upTo(revision).get(0);
+    JsonObject sent = new JsonObject(DepartureCodec.encode(own).encode());
+    Change copy = DepartureCodec.decode(sent);
+    assertThat(copy.instance().checks()).hasSize(1);
+    assertThat(copy.instance().sameAs(own.instance())).isTrue();
+    assertThat(copy.cause()).isEqualTo(CAUSE);
+
+    log.addAll(List.of(DepartureCodec.decode(sent.put("unixMs", 1_000))));
+    log.addAll(List.of(DepartureCodec.decode(sent.put("unixMs", 3_000))));
+    assertThat(log.upTo(revision)).extracting(Change::unixMs).containsExactly(1_000L);
+  }
+}

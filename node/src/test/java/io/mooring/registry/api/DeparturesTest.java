@@ -1,0 +1,96 @@
+package io.mooring.registry.api;
+
+import static io.mooring.testing.TestCluster.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.client.MooringClient;
+import io.mooring.client.ServiceInstance;
+import io.mooring.testing.CatalogueClient;
+import io.mooring.testing.JsonClient;
+import io.mooring.testing.TestCluster;
+import io.vertx.core.json.JsonObject;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Why instances left, on every member of a cluster. */
+@Tag("gate")
+class DeparturesTest {
+
+  private static final String DEPARTED = "changes?departed=true";
+  private static final List<String> NAMES = List.of("a", "b", "c");
+
+  @Test
+  void everyMemberExplainsEachCauseAfterARollingRestart(@TempDir Path directory) {
+    try (TestCluster cluster = new TestCluster(directory)) {
+      cluster.found("a", "b", "c");
+      cluster.lead("a");
+      cluster.stop("c");
+      CatalogueClient api = new CatalogueClient(cluster.clientPort("a"));
+      removeInEachWay(api);
+      until(() -> api.each(DEPARTED, "cause").size() == 7);
+
+      JsonObject before = api.get(DEPARTED);
+      assertThat(before.getJsonArray("unresponsive")).containsExactly("c");
+      assertThat(before.getJsonArray("changes").stream().map(DeparturesTest::describe))
+          .containsExactlyInAnyOrder(
+              "crashed lease-expired: lease expired",
+              "revoked lease-revoked: lease revoked",
+              "deleted key-deleted: key deleted",
+              "txn key-deleted: key deleted",
+              "api deregistered: deregistered",
+              "java deregistered: deregistered",
+              "failed health-check: removed by a health check (ttl: no disk)");
+      assertThat(api.get(DEPARTED + "&limit=6").getBoolean("truncated")).isTrue();
+      api.rpc("kv/compaction", "{'revision':" + before.getLong("revision") + "}");
+
+      cluster.start("c");
+      for (String name : NAMES) {
+        cluster.stop(name);
+        cluster.start(name);
+      }
+      for (String name : NAMES) {
+        assertThat(new CatalogueClient(cluster.clientPort(name)).get(DEPARTED).getValue("changes"))
+            .as(name)
+            .isEqualTo(before.getValue("changes"));
+      }
+    }
+  }
+
+  private static void removeInEachWay(CatalogueClient api) {
+    api.rpc("lease/grant", "{'ID':1,'TTL':1}");
+    api.register("pay", "crashed", "east", 1);
+    api.rpc("lease/grant", "{'ID':2,'TTL':600}");
+    api.register("pay", "revoked", "east", 2);
+    api.rpc("lease/revoke", "{'ID':2}");
+    api.register("pay", "deleted", "east", 0);
+    api.delete("/microservices/pay/deleted");
+    api.register("pay", "txn", "east", 0);
+    String key = JsonClient.key("/microservices/pay/txn").encode();
+    api.rpc("kv/txn", "{'success':[{'request_delete_range':" + key + "}]}");
+
+    String instance = "{'service':'pay','id':'%s','endpoints':['tcp://h:1'],'checks':[%s]}";
+    String critical = "{'service':'pay','id':'%s','status':'critical','reason':'no disk'}";
+    api.call("POST register", instance.formatted("failed", "{'ttl':'1h','removeAfter':'1s'}"));
+    api.call("POST renew", critical.formatted("failed"));
+    api.call("POST register", instance.formatted("api", "{'ttl':'1h','removeAfter':'1h'}"));
+    api.call("POST renew", critical.formatted("api"));
+    api.call("POST deregister", "{'service':'pay','id':'api'}");
+
+    try (MooringClient client = MooringClient.connect("http://127.0.0.1:" + api.port())) {
+      client
+          .registry()
+          .register(ServiceInstance.builder("pay", "tcp://h:1").id("java").build())
+          .join()
+          .close();
+    }
+  }
+
+  private static String describe(Object left) {
+    JsonObject change = (JsonObject) left;
+    String id = change.getJsonObject("instance").getString("id");
+    return id + " " + change.getString("cause") + ": " + change.getString("reason");
+  }
+}
