@@ -113,8 +113,10 @@ public final class TxnCommand extends ClientCommand {
     }
     List<T> items = new ArrayList<>();
     try {
-      for (TxnLine line; !(line = readLine(invocation.in())).isBlank(); ) {
+      TxnLine line = readLine(invocation.in());
+      while (!line.isBlank()) {
         items.add(parser.apply(line));
+        line = readLine(invocation.in());
       }
     } catch (UsageException e) {
       throw new UsageException("txn: line " + lineNumber + ": " + e.getMessage(), INVALID_INPUT);

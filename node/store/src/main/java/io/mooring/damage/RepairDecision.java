@@ -24,7 +24,7 @@ public final class RepairDecision {
    * What a member marked as corrupt knows.
    *
    * @param alone whether it knows of no other member
-   * @param joins whether {@code initial-cluster-state} is {@code join} or {@code auto}
+   * @param joins whether {@code initial-cluster-state} is "join" or "auto"
    * @param recurring whether it has already been repaired within the last {@link #PROBATION_MS}
    */
   public record Facts(Damage.Kind kind, boolean alone, boolean joins, boolean recurring) {}

@@ -3,7 +3,6 @@ package io.mooring.backup.bolt;
 import io.mooring.base.Check;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -42,6 +41,7 @@ public final class BoltWriter {
   private static final int META_COUNT = 2;
   private static final int FREELIST_PAGE = META_COUNT;
   static final int FIRST_TREE_PAGE = FREELIST_PAGE + 1;
+  private static final byte[] ZEROS = new byte[TreeLayout.PAGE_BYTES];
 
   private final Consumer<ByteBuffer> out;
   private final BoltSize size;
@@ -122,8 +122,7 @@ public final class BoltWriter {
   private ByteBuffer page(int type, int count, long pageCount) {
     ByteBuffer page;
     if (pageCount == 1) {
-      page = singlePage.clear();
-      Arrays.fill(page.array(), (byte) 0);
+      page = singlePage.clear().put(0, ZEROS);
     } else {
       page = PageFormat.allocate(Math.toIntExact(pageCount * TreeLayout.PAGE_BYTES));
     }

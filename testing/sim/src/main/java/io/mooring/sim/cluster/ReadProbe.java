@@ -42,7 +42,7 @@ final class ReadProbe {
     that(
         view.appliedIndex() >= announced.index() || view.appliedTerm() > announced.term(),
         () ->
-            "R13 %s serves a read at index %d after announcing %d"
+            "R13 %s serves a read at index %s after announcing %s"
                 .formatted(leader.member, view.appliedIndex(), announced.index()));
   }
 
@@ -52,7 +52,7 @@ final class ReadProbe {
             || leader.raft.status().term() > announced.term()
             || unapplied.stream().anyMatch(command -> Arrays.equals(command, announced.data())),
         () ->
-            "R34 the unapplied commands of %s omit the announced index %d"
+            "R34 the unapplied commands of %s omit the announced index %s"
                 .formatted(leader.member, announced.index()));
   }
 }

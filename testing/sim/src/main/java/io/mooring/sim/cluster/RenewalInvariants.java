@@ -57,7 +57,7 @@ final class RenewalInvariants {
     that(
         confirmed,
         () ->
-            "R13 %s serves the renewals of member %d from term %d without a quorum"
+            "R13 %s serves the renewals of member %s from term %s without a quorum"
                 .formatted(leader.member, renewals.followerId, renewals.term));
   }
 
