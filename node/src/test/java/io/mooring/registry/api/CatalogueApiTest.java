@@ -252,6 +252,9 @@ class CatalogueApiTest {
     assertThat(api.outcome("GET instances?ann:hunter2", ""))
         .contains("400", "unknown parameter")
         .doesNotContain("hunter2");
+    assertThat(api.outcome("GET namespaces?limit=1", ""))
+        .contains("400", "unknown parameter")
+        .doesNotContain("expected one of");
     assertThat(api.outcome("GET instances?limit=0", "")).contains("400", "from 1 to 1000");
     assertThat(api.outcome("GET instances?status=well", "")).contains("400", "UP, STARTING");
     assertThat(api.outcome("GET instances?ttl=1", "")).contains("400", "true or false");

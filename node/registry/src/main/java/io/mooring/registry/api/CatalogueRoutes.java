@@ -80,7 +80,7 @@ public final class CatalogueRoutes extends JsonApi {
     Route(String method, String name, String arguments) {
       this.method = method;
       this.path = PREFIX + name;
-      this.arguments = List.of(arguments.split(" "));
+      this.arguments = arguments.isEmpty() ? List.of() : List.of(arguments.split(" "));
     }
   }
 
