@@ -63,7 +63,7 @@ public final class Loop {
       Thread.currentThread().interrupt();
     } catch (ExecutionException e) {
       System.getLogger(Loop.class.getName())
-          .log(System.Logger.Level.DEBUG, "failed to close the event loop", e);
+          .log(System.Logger.Level.DEBUG, "failed to close cleanly", e);
     }
   }
 

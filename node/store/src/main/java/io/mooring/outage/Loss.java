@@ -152,7 +152,7 @@ public final class Loss {
       LOG.warn("{} of {} {} {}", silentWeight, healthy + silentWeight, what, symptom);
     } else if (holding && !returning) {
       holding = false;
-      LOG.info("the grace period for {} has ended; {} still unresponsive", what, silentWeight);
+      LOG.info("no longer deferring the expiry of {}; {} still unresponsive", what, silentWeight);
     }
     return holding;
   }
