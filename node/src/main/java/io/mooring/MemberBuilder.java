@@ -183,7 +183,8 @@ public final class MemberBuilder {
    * @param peerUrls the peer URL of each initial member by name, including this one; must be the
    *     same on all of them
    * @return this builder
-   * @throws IllegalArgumentException if the map is empty, or a name or URL contains a comma
+   * @throws IllegalArgumentException if the map is empty, a name or URL contains a comma, or a name
+   *     contains {@code =}
    */
   public MemberBuilder initialCluster(Map<String, String> peerUrls) {
     return setCluster(peerUrls, "new");
@@ -196,7 +197,8 @@ public final class MemberBuilder {
    *
    * @param peerUrls the peer URL of each member by name, including this one
    * @return this builder
-   * @throws IllegalArgumentException if the map is empty, or a name or URL contains a comma
+   * @throws IllegalArgumentException if the map is empty, a name or URL contains a comma, or a name
+   *     contains {@code =}
    */
   public MemberBuilder joinCluster(Map<String, String> peerUrls) {
     return setCluster(peerUrls, "existing");

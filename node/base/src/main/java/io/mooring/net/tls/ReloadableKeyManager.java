@@ -83,7 +83,7 @@ final class ReloadableKeyManager extends X509ExtendedKeyManager {
     return key == null ? null : key.key();
   }
 
-  // For sockets, which nothing here uses.
+  // The variants for blocking sockets.
 
   @Override
   public @Nullable String chooseServerAlias(
