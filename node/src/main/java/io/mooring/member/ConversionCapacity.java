@@ -9,23 +9,24 @@ import java.io.IOException;
 import java.util.function.Supplier;
 
 /**
- * Decides whether disk and heap suffice for an {@link EngineConversion}. It estimates the heap
- * before anything is written, and measures both during the load. The size on disk cannot be known
- * before: an engine may compress the store to a tenth, or take twice its size.
+ * Checks that there is enough heap and disk space for an {@link EngineConversion}. It estimates the
+ * heap usage before anything is written, and measures both during the load. The size on disk cannot
+ * be predicted, because an engine may compress the store to a tenth of its size or need twice as
+ * much.
  *
- * <p>All methods block, and refuse with an {@link IOException} that has the figures.
+ * <p>All methods block. A failed check throws an {@link IOException} that includes the figures.
  */
 final class ConversionCapacity {
 
-  /** What the transfer format adds to the key and the value of a version. */
+  /** Transfer format overhead per version, in addition to the key and value. */
   private static final int VERSION_STREAM_BYTES = 45;
 
-  /** What objects and trees add to them. */
+  /** Heap overhead per version, for objects and tree nodes. */
   private static final int VERSION_HEAP_BYTES = 144;
 
   private static final long MEBIBYTE = 1L << 20;
 
-  /** The heap that a refusal recommends is a multiple of this, and at most the limit. */
+  /** The heap size recommended in an error is a multiple of this, up to {@link #MAX_HEAP_BYTES}. */
   private static final long HEAP_STEP_BYTES = 64 * MEBIBYTE;
 
   private static final long MAX_HEAP_BYTES = 1L << 40;
@@ -37,9 +38,9 @@ final class ConversionCapacity {
   /**
    * Prepares the checks.
    *
-   * @param heapBytes the heap that the whole member may use
+   * @param heapBytes the heap available to the whole member
    * @param disk measures the disk that holds both stores
-   * @param oldStoreBytes size of the files that are deleted after the conversion
+   * @param oldStoreBytes the size of the files that will be deleted after the conversion
    */
   ConversionCapacity(
       EngineProvider target, long heapBytes, Supplier<DiskSpace.Disk> disk, long oldStoreBytes) {
@@ -55,7 +56,7 @@ final class ConversionCapacity {
     return store.logicalBytes() + leastVersions(store) * VERSION_STREAM_BYTES;
   }
 
-  /** Each key has a version, and so has each revision that is not compacted. */
+  /** A lower bound: every key and every uncompacted revision has at least one version. */
   private static long leastVersions(EngineState store) {
     return Math.max(store.keyCount(), store.revision() - Math.max(1, store.compactRevision()));
   }
@@ -77,16 +78,17 @@ final class ConversionCapacity {
   /**
    * Checks a load in progress.
    *
-   * @param loadedShare how much of the store the engine has, above 0 and up to 1
-   * @param durable whether it has written all of the store
+   * @param loadedShare the fraction of the store loaded so far, greater than 0 and at most 1
+   * @param durable whether the engine has written the entire store
    */
   void check(MvccEngine loading, double loadedShare, boolean durable) throws IOException {
     long usedHeapBytes = loading.stats().heapBytes();
     if (exceedsQuota(usedHeapBytes, heapBytes)) {
       throw heapTooSmall((long) (usedHeapBytes / loadedShare));
     }
-    // The engine's forecast ignores compression, so until the end only the free space decides. Once
-    // the forecast does not fit, each check syncs the engine, which keeps that figure current.
+    // The engine's forecast ignores compression, so until the load is complete only the actual free
+    // space can fail it. Once the forecast no longer fits, each check syncs the engine, which keeps
+    // the free space figure current.
     if (!space.holds(loading, durable) && (durable || space.usableBytes() <= 0)) {
       long writtenBytes = loading.stats().diskBytes();
       long loadedBytes = writtenBytes + Math.max(0, loading.stats().diskGrowthBytes());

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the operator of damage and disputes, by dangers and metrics. It also keeps {@link
- * KnownClusterFile#PEERS} up to date.
+ * Reports corruption and state hash mismatches to the operator through health warnings and metrics.
+ * Also keeps {@link KnownClusterFile#PEERS} up to date.
  */
 final class DamageWatch {
 
@@ -30,7 +30,7 @@ final class DamageWatch {
 
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The danger of a dispute, which the member's health and status show, too. */
+  /** The health warning for a state hash mismatch, which also affects health checks and status. */
   static final String DISPUTED = "disputed-state";
 
   private final OpenedMember opened;
@@ -43,18 +43,18 @@ final class DamageWatch {
   private final Dangers.Danger disputedState;
   private final Periodic timer;
 
-  // Confined to the thread for files.
+  // Confined to the log-files thread.
   private final LogThrottle failures = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
   private @Nullable List<String> recordedPeers;
   private boolean hasKeptFiles;
 
-  /** Shows a stored dispute at once, also without a leader. Blocks. */
+  /** Reports a persisted state hash mismatch immediately, even without a leader. Blocks. */
   DamageWatch(MemberCore core) {
     this.opened = core.opened;
     this.replica = core.replica();
     this.directory = opened.storage.directory();
     lastDamageUnixMs = directory.repairs().lastDamageUnixMs();
-    hasKeptFiles = true; // until the first check has looked
+    hasKeptFiles = true; // assumed until the first check
     DamageMetrics.register(
         opened.metrics,
         replica.scrubber()::lastCompletedUnixMs,
@@ -70,7 +70,7 @@ final class DamageWatch {
     timer = new Periodic(opened.loops.files(), CHECK_INTERVAL_NS, this::check);
   }
 
-  /** Starts the periodic work, once the member has caught up and has its place in the cluster. */
+  /** Starts the periodic checks, once the member has caught up and joined the cluster. */
   void start() {
     timer.start();
   }

@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Completes a defragmentation. If the engine's files never shrink, the member switches to a copy of
- * its store. It always makes the copy, because an engine cannot tell how full its pages are.
+ * Completes a defragmentation. If the engine's files never shrink, the member copies its store and
+ * switches to the copy. It does so unconditionally, because an engine cannot tell how full its
+ * pages are.
  */
 record Defragmenter(Replica replica, MemberStorage storage) implements StoreScans.Rewrite {
 

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link DirectoryFile} of a running member up to date. A write that fails, as on a full
- * disk, does not stop the member, and is repeated. Any thread; never blocks.
+ * Keeps a running member's {@link DirectoryFile} up to date. A failed write, for example on a full
+ * disk, is retried and does not stop the member. Thread-safe, and nonblocking unless a method says
+ * otherwise.
  */
 final class DirectoryRecords {
 
@@ -28,14 +29,14 @@ final class DirectoryRecords {
   private final Loop files;
   private final CoalescingTask retry;
 
-  /** Changed on the thread for files. */
+  /** Updated on the log-files thread. */
   private volatile DirectoryFile current;
 
-  // Confined to the thread for files.
+  // Confined to the log-files thread.
   private DirectoryFile written;
 
   /**
-   * Reads the file, or creates it. Blocks.
+   * Reads or creates the file. Blocks.
    *
    * @param files a thread that may block
    */
@@ -52,10 +53,12 @@ final class DirectoryRecords {
   }
 
   /**
-   * Records a start that has passed its checks, before any other change. Blocks.
+   * Records a startup that has passed its checks. Must be called before any other update. Blocks.
    *
-   * @param forced whether this start has made the member a cluster of one, and so a voter
-   * @throws IOException only with force-new-cluster, which must not seem new to the next start
+   * @param forced whether this startup forced a single-member cluster, which makes the member a
+   *     voter
+   * @throws IOException only if force-new-cluster is set, because the next startup must know that
+   *     it was already set
    */
   void started(Location location, boolean flagSet, boolean forced) throws IOException {
     DirectoryFile before = forced ? current.joined() : current;
@@ -93,7 +96,7 @@ final class DirectoryRecords {
     return current.joining();
   }
 
-  /** Records that the member may vote from now on. Fails while that is not stored. */
+  /** Records that the member may now vote. The future fails if that is not yet on disk. */
   Future<Void> endJoining(Loop caller) {
     Promise<Void> stored = caller.promise();
     files.execute(
@@ -109,7 +112,7 @@ final class DirectoryRecords {
     return stored.future();
   }
 
-  /** Completes when all earlier changes are written, or have failed once. */
+  /** Completes when all earlier updates have been written or have failed once. */
   Future<Void> flush(Loop caller) {
     Promise<Void> flushed = caller.promise();
     files.execute(flushed::complete);

@@ -32,79 +32,79 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One life of a member inside another program: its ports, its temporary directory, its start and
- * its stop. Any thread.
+ * One run of a member embedded in an application, covering its ports, temporary directory, startup
+ * and shutdown. Thread-safe.
  *
- * <p>Start and stop each have a thread of their own. The program's threads may be interrupted,
- * which would close the files that they are using, and Netty and Vert.x would leave thread-local
- * state in them.
+ * <p>Startup and shutdown each run on a dedicated thread. An application thread could be
+ * interrupted, which would close the files that it is using, and Netty and Vert.x would leave
+ * thread-local state in it.
  *
  * <pre>{@code
- * NEW --start--> STARTING --it serves--> RUNNING
+ * NEW --start--> STARTING ---serving---> RUNNING
  *  |                |                       |
  *  +----------------+-----------------------+--stop--> STOPPING
  * }</pre>
  *
- * <p>Only the first stop counts, whatever its {@link Cause}. Its thread closes what the state
- * before had open, and then completes {@link #ended}.
+ * <p>Only the first stop request takes effect, whatever its {@link Cause}. Its thread closes
+ * whatever was open in the previous state, and then completes {@link #ended}.
  */
 public final class EmbeddedMember {
 
-  /** With less, a member could not take a request of the usual largest size. */
+  /** The minimum memory budget. With less, a request of the default maximum size wouldn't fit. */
   public static final long MIN_MEMORY_BYTES = 32L << 20;
 
-  /** Far above what any machine has use for. */
+  /** The maximum number of event loops, far more than any machine can use. */
   public static final int MAX_EVENT_LOOPS = 1024;
 
-  /** A segment of the log is this part of the memory budget: a small member writes little. */
+  /**
+   * Limits a Raft log segment to this fraction of the memory budget: small members write little.
+   */
   private static final int SEGMENT_PART = 64;
 
-  /** Segments are allocated in advance for the sake of syncs; without those, small ones will do. */
+  /** Segments are preallocated to speed up fsync, so small ones suffice if fsync is disabled. */
   private static final long UNSYNCED_SEGMENT_BYTES = 1 << 20;
 
   private static final AtomicBoolean WARM = new AtomicBoolean();
 
   private static final Logger LOG = LoggerFactory.getLogger(EmbeddedMember.class);
 
-  /** Learns why a member that served has stopped by itself. Called when everything is closed. */
+  /** Notified when a running member stops on its own. Called after everything has been closed. */
   public interface Listener {
-    /** The member has met a fatal fault. */
+    /** Called after a fatal error. */
     void failed(Fault fault);
 
-    /** The cluster has removed the member. */
+    /** Called after the member was removed from the cluster. */
     void removed();
   }
 
-  /** A fault that the member could not survive. */
+  /** A fatal error that stopped the member. */
   public record Fault(FatalReason reason, Throwable cause) {}
 
   private enum State {
     NEW,
     STARTING,
     RUNNING,
-    /** The last state, also once everything is closed. */
+    /** The final state, which remains after everything has been closed. */
     STOPPING
   }
 
   /** Why a member stops. */
   private enum Cause {
-    /** The program closes it: calls in progress may end, and leadership is transferred. */
+    /** The application closed it. In-flight calls may finish, and leadership is transferred. */
     CLOSE,
-    /** The program ends it at once, or its start has failed. */
+    /** The application stopped it abruptly, or startup failed. */
     KILL,
-    /** A fatal fault ends it at once. The listener learns of it. */
+    /** A fatal error, which stops it immediately. The listener is notified. */
     FAULT,
-    /**
-     * The cluster has removed it. It stops as for {@link #CLOSE}, and the listener learns of it.
-     */
+    /** It was removed from the cluster. Stops like {@link #CLOSE}, and the listener is notified. */
     REMOVAL
   }
 
   /**
-   * The end of a member's life.
+   * The result of a shutdown.
    *
-   * @param thread has stopped the member, and is about to exit
-   * @param failure what has failed on the way; null for nothing
+   * @param thread the thread that stopped the member, which is about to exit
+   * @param failure the failure during shutdown, or null
    */
   private record End(Cause cause, Thread thread, @Nullable RuntimeException failure) {}
 
@@ -113,28 +113,28 @@ public final class EmbeddedMember {
   private final Listener listener;
   private final AtomicReference<State> state = new AtomicReference<>(State.NEW);
 
-  /** The first one, in any state. */
+  /** The first fatal error, in any state. */
   private final AtomicReference<@Nullable Fault> fault = new AtomicReference<>();
 
-  /** Completes when the start opens nothing more, whether it has succeeded or not. */
+  /** Completes when startup has finished opening resources, whether or not it succeeded. */
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
 
-  /** Completes when nothing is open any more. */
+  /** Completes when everything has been closed. */
   private final CompletableFuture<End> ended = new CompletableFuture<>();
 
-  // What the start has made so far.
+  // What startup has created so far.
   private volatile @Nullable Path temporary;
   private volatile EmbeddedSettings inForce;
   private volatile @Nullable MemberInfo info;
   private volatile @Nullable OpenedMember abortable;
   private volatile @Nullable RunningMember member;
 
-  /** Prepares a member; nothing runs before {@link #start}. */
+  /** Creates a member. Nothing runs until {@link #start} is called. */
   public EmbeddedMember(EmbeddedSettings settings, Resources resources, Listener listener) {
     this(settings, resources, listener, Hooks.NONE);
   }
 
-  /** Prepares a member whose surroundings a test controls. */
+  /** Creates a member whose environment is controlled by a test. */
   public EmbeddedMember(
       EmbeddedSettings settings, Resources resources, Listener listener, Hooks hooks) {
     this.settings = settings;
@@ -154,16 +154,16 @@ public final class EmbeddedMember {
   }
 
   /**
-   * Reads and checks settings, for the engines on the class path.
+   * Parses and validates settings, using the engines on the class path.
    *
-   * @throws IllegalArgumentException names the setting and the rule that it breaks
+   * @throws IllegalArgumentException if a setting is invalid; names the setting and the rule
    */
   public static EmbeddedSettings settings(Map<String, String> flags) {
     try {
       Engines engines = Engines.find();
       EmbeddedSettings read =
           EmbeddedSettings.read(flags, engines.names(), EmbeddedMember::storedEngine);
-      engines.configure(read.config().engine(), read.config()); // checks its options
+      engines.configure(read.config().engine(), read.config()); // validates the engine options
       return read;
     } catch (ConfigException | StartException e) {
       throw new IllegalArgumentException(e.getMessage());
@@ -175,14 +175,14 @@ public final class EmbeddedMember {
       FormatFile stored = MemberFolder.format(dataDir);
       return stored == null ? null : stored.engine();
     } catch (StartException damaged) {
-      return null; // the start reports it
+      return null; // startup will report it
     }
   }
 
   /**
-   * Checks a share of the process.
+   * Validates a member's memory budget and event loop count.
    *
-   * @throws IllegalArgumentException names the range
+   * @throws IllegalArgumentException if either is out of range; states the range
    */
   public static Resources resources(long memoryBytes, int eventLoops) {
     long heapBytes = Resources.PROCESS.heapBytes();
@@ -202,9 +202,9 @@ public final class EmbeddedMember {
   /**
    * Starts the member.
    *
-   * @return completes when it serves. If it cannot, fails once nothing is open any more, with a
-   *     {@link StartException} unless the reason is a defect
-   * @throws IllegalStateException if it was started or stopped before
+   * @return completes when the member is serving. If startup fails, the future fails after
+   *     everything has been closed, with a {@link StartException} unless the cause is a bug
+   * @throws IllegalStateException if the member has already been started or stopped
    */
   public CompletableFuture<Void> start() {
     if (!state.compareAndSet(State.NEW, State.STARTING)) {
@@ -291,12 +291,13 @@ public final class EmbeddedMember {
     info = built.info;
     abortable = built;
     if (isStopping()) {
-      built.abort(); // the stop may have found nothing to abort
+      built.abort(); // a concurrent stop may have found nothing to abort
     }
   }
 
   /**
-   * The member table has the peer port of an earlier life, at which no new member would find it.
+   * The member table may still have the peer port from an earlier run, at which a new member
+   * couldn't reach this one.
    */
   private static void publishPeerUrls(MemberCore core) {
     long memberId = core.opened.info.memberId();
@@ -333,11 +334,10 @@ public final class EmbeddedMember {
   }
 
   /**
-   * Stops the member, or ends its start, and waits until nothing is open any more.
+   * Stops the member or aborts its startup, and waits until everything has been closed.
    *
-   * @param gracefully whether calls in progress may end and leadership is transferred
-   * @throws RuntimeException what has failed on the way, if it was this call that stopped the
-   *     member
+   * @param gracefully whether to let in-flight calls finish and transfer leadership
+   * @throws RuntimeException if this call stopped the member and a shutdown step failed
    */
   public void close(boolean gracefully) {
     boolean first = stop(gracefully);
@@ -347,7 +347,7 @@ public final class EmbeddedMember {
     }
   }
 
-  /** Begins to stop the member, and returns whether nobody else has. Never blocks. */
+  /** Begins stopping the member, and returns whether this was the first request. Never blocks. */
   public boolean stop(boolean gracefully) {
     return stop(gracefully ? Cause.CLOSE : Cause.KILL);
   }
@@ -382,7 +382,7 @@ public final class EmbeddedMember {
     } catch (RuntimeException e) {
       failure = e;
     } finally {
-      // The program may keep this object, and must not keep the store with it.
+      // The application may keep this object, which must not retain the store.
       abortable = null;
       member = null;
       ended.complete(new End(cause, Thread.currentThread(), failure));
@@ -398,10 +398,10 @@ public final class EmbeddedMember {
   }
 
   /**
-   * Reports the end of a member that has served. If the program has stopped it, the listener learns
-   * nothing: it might start the member again.
+   * Reports why a running member stopped. The listener isn't notified if the application stopped
+   * the member, because the listener might restart it.
    *
-   * @throws StartException after a fault, which explains whatever else has failed
+   * @throws StartException after a fatal error, which explains any other shutdown failures
    */
   private void report(Cause cause) {
     Fault met = fault.get();
@@ -430,7 +430,10 @@ public final class EmbeddedMember {
     }
   }
 
-  /** The member's threads inherit from this one, which takes nothing over from the program's. */
+  /**
+   * Creates a thread that inherits no thread-locals, daemon status or class loader from the
+   * application's thread. The member's other threads inherit from this one.
+   */
   private Thread thread(String job, Runnable task) {
     Runnable run =
         () -> {
@@ -443,7 +446,7 @@ public final class EmbeddedMember {
     return thread;
   }
 
-  /** Whether the member serves: it has started, and its stop has not begun. */
+  /** Whether the member has finished starting and has not begun to stop. */
   public boolean isRunning() {
     return state.get() == State.RUNNING;
   }
@@ -452,18 +455,20 @@ public final class EmbeddedMember {
     return state.get() == State.STOPPING;
   }
 
-  /** The first fatal fault; null without one. */
+  /** Returns the first fatal error, or null if there has been none. */
   public @Nullable Fault fault() {
     return fault.get();
   }
 
-  /** Whether the member runs, and believes that it leads. */
+  /** Whether the member is running and believes that it is the leader. */
   public boolean isLeader() {
     RunningMember running = running();
     return running != null && running.core().raft().status().leaderId() == info().memberId();
   }
 
-  /** From the start on, the settings with real ports and the real data directory. */
+  /**
+   * Returns the effective settings. After startup, they have the actual ports and data directory.
+   */
   public EmbeddedSettings settingsInForce() {
     return inForce;
   }
@@ -474,9 +479,9 @@ public final class EmbeddedMember {
   }
 
   /**
-   * The ids of member and cluster; also after the stop.
+   * Returns the member and cluster IDs. Remains available after shutdown.
    *
-   * @throws IllegalStateException before the member has opened its data directory
+   * @throws IllegalStateException if the member has not yet opened its data directory
    */
   public MemberInfo info() {
     MemberInfo known = info;
@@ -486,7 +491,7 @@ public final class EmbeddedMember {
     return known;
   }
 
-  /** The member; null unless it {@link #isRunning}. */
+  /** Returns the member, or null unless it {@linkplain #isRunning is running}. */
   public @Nullable RunningMember running() {
     return isRunning() ? member : null;
   }

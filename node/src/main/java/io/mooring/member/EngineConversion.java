@@ -29,20 +29,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Converts the store of a starting member to another engine. The store travels in the transfer
- * format of snapshots, so this works for any two engines. The log is not touched: the new store has
- * the applied index of the old one, and the start replays the rest as usual.
+ * Converts a member's store to another engine during startup. The data is copied in the Raft
+ * snapshot transfer format, so this works between any two engines. The Raft log is untouched: the
+ * new store has the old one's applied index, and startup replays the rest as usual.
  *
  * <ol>
- *   <li>Refuse if the heap does not suffice, or the disk is full.
- *   <li>Copy the old store into the next engine generation, and hash it on the way. Sync the copy,
- *       and close both.
- *   <li>Open the new store from its files, compare its hash, and verify it.
- *   <li>Switch the directory to it, in one atomic step ({@link DataDirectory#switchEngine}).
+ *   <li>Fail if the heap is too small or the disk is full.
+ *   <li>Copy the old store into the next engine generation, hashing it on the way. Sync the copy
+ *       and close both stores.
+ *   <li>Reopen the new store from its files, compare its hash, and verify it.
+ *   <li>Atomically switch the data directory to it ({@link DataDirectory#switchEngine}).
  *   <li>Delete the old store.
  * </ol>
  *
- * <p>Runs on the thread that starts the member, and blocks.
+ * <p>Runs on the startup thread, and blocks.
  */
 final class EngineConversion {
 
@@ -57,9 +57,9 @@ final class EngineConversion {
   private final LogThrottle progressLines = new LogThrottle(TimeUnit.SECONDS.toNanos(5));
   private volatile String step = "opening the old store";
 
-  /** Takes the chunks of a stream. */
+  /** Receives the chunks of a transfer stream. */
   private interface Receiver {
-    /** The share, up to 1, says how much of the stream has come with this chunk. */
+    /** {@code share} is the fraction of the stream read so far, including this chunk, at most 1. */
     void accept(byte[] chunk, double share) throws IOException;
   }
 
@@ -69,24 +69,24 @@ final class EngineConversion {
     this.host = host;
   }
 
-  /** Returns an open store as {@link #run} takes it. */
+  /** Wraps an open store as the source for {@link #run}. */
   static TransferSource sourceOf(MvccEngine engine) {
     return TransferSource.of(engine, CHUNK_BYTES);
   }
 
-  /** Says what the conversion is doing. Any thread. */
+  /** Describes the conversion's current step. Thread-safe. */
   String progress() {
     return "converting the store from %s to %s: %s".formatted(from, to(), step);
   }
 
   /**
-   * Converts the live store of a directory.
+   * Converts a data directory's live store.
    *
-   * @param old that store; this method closes it, also if it fails
-   * @param listener gets the events of the new store
-   * @return the new store, open
+   * @param old the live store, which this method closes even on failure
+   * @param listener receives the new store's events
+   * @return the new store, already open
    * @throws StartException if the store cannot be converted; the old one stays in use
-   * @throws IOException if the switch fails; the next start completes or undoes it
+   * @throws IOException if the switch fails; the next startup completes it or rolls it back
    */
   MvccEngine run(
       DataDirectory directory, TransferSource old, EngineListener listener, PinRegistry pins)
@@ -147,7 +147,7 @@ final class EngineConversion {
         directory.engines().liveBytes());
   }
 
-  /** Copies a store into an empty directory, durably, and returns its hash. */
+  /** Durably copies a store into an empty directory, and returns its hash. */
   private String copy(TransferSource old, Path files, long storeBytes, ConversionCapacity capacity)
       throws IOException {
     AtomicReference<@Nullable EngineException> failure = new AtomicReference<>();
@@ -174,8 +174,8 @@ final class EngineConversion {
   }
 
   /**
-   * Reads a store in the transfer format, and returns its hash: SHA-256 of the position, the small
-   * tables and all versions that can be read. Equal content has the same hash in all engines.
+   * Reads a store in the transfer format and returns its hash: the SHA-256 of the log position, the
+   * small tables and all readable versions. The same content has the same hash in every engine.
    */
   private String read(TransferSource store, long storeBytes, Receiver receiver) throws IOException {
     String reading = step;
@@ -191,7 +191,7 @@ final class EngineConversion {
     return HexFormat.of().formatHex(digest);
   }
 
-  /** A store that was streamed from its file has passed only its checksums so far. */
+  /** A store that was streamed from its file has so far been validated only by its checksums. */
   private void verify(MvccEngine converted) throws IOException {
     try (StoreVerifier verifier = new StoreVerifier(converted)) {
       while (verifier.step()) {
@@ -236,7 +236,8 @@ final class EngineConversion {
         ("storage-engine: cannot convert the store from %s to %s: %s. The store is unchanged; to"
                 + " keep using it, restart with storage-engine %s")
             .formatted(from, to(), explained ? cause.getMessage() : cause, from),
-        // The old store was verified, so damage is in the copy, and no proof against this member.
+        // The old store was verified, so any corruption is in the copy and must not get this member
+        // marked as corrupt.
         StoreDamage.proofIn(cause) == null ? cause : new IOException(cause.getMessage()));
   }
 

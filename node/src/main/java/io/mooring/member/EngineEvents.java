@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes the events of the engine's background work on to the apply driver. The engine is opened
- * first, because the driver restores its state from it.
+ * Forwards the engine's background events to the apply driver. The driver is bound later, because
+ * it restores its state from the already open engine.
  */
 final class EngineEvents implements EngineListener {
 
@@ -25,25 +25,27 @@ final class EngineEvents implements EngineListener {
   private final Histogram writesNs = Histogram.doubling(1_000_000, 14);
   private volatile @Nullable ApplyDriver apply;
 
-  /** The engine of the start; weak, since one that was replaced may hold a whole store. */
+  /** The engine opened at startup. Weak, because a replaced engine may retain an entire store. */
   private volatile WeakReference<@Nullable MvccEngine> first = new WeakReference<>(null);
 
   EngineEvents(FatalHandler fatal) {
     this.fatal = fatal;
   }
 
-  /** Sets the driver. Earlier events are not repeated: the driver reads their effects itself. */
+  /**
+   * Sets the driver. Earlier events are not replayed, because the driver reads the resulting state.
+   */
   void bind(ApplyDriver driver) {
     first = new WeakReference<>(driver.view().engine().base());
     apply = driver;
   }
 
-  /** Durations of the transactions that the engine writes in the background. Any thread. */
+  /** Returns the durations of the engine's background write transactions. Thread-safe. */
   Histogram writesNs() {
     return writesNs;
   }
 
-  /** Logs the format of the store, unless the log has it already. Any thread. */
+  /** Logs the store's format, unless that format has already been logged. Thread-safe. */
   void logFormat(MvccEngine engine) {
     int format = engine.format();
     int before = loggedFormat.getAndSet(format);
@@ -93,8 +95,8 @@ final class EngineEvents implements EngineListener {
   }
 
   /**
-   * Returns the listener of the engines that snapshots bring, which report only while they are
-   * live.
+   * Returns the listener for engines installed from snapshots, which only report events while they
+   * are live.
    */
   EngineListener ofSuccessors() {
     return new EngineListener() {

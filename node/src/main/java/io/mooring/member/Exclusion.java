@@ -17,14 +17,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends a member that its cluster does not accept. A member with data keeps it. One that has never
- * received any takes back its first start: its directory would only hold on to an id that is of no
- * use, and defeat the next start with corrected settings. So does a newcomer that the leader has
- * dropped. A voter that was removed stays out until an operator empties its directory. Any thread.
+ * Stops a member that its cluster rejects. Thread-safe.
+ *
+ * <p>A member that has data keeps it. A member that has never received any data rolls back its
+ * first startup, because its directory would only retain an unusable ID and make the next startup
+ * fail even with corrected settings. The same applies to a joining member that the leader has
+ * removed. A removed voter stays out until an operator empties its data directory.
  */
 final class Exclusion implements DirectoryGuard.Listener {
 
-  /** A member with data cannot go on in its cluster. The message says why, and what to do. */
+  /**
+   * A member that has data cannot continue in its cluster. The message says why, and what to do.
+   */
   static final class ExcludedException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -38,13 +42,13 @@ final class Exclusion implements DirectoryGuard.Listener {
   private final LongSupplier lastIndex;
   private final AtomicBoolean ended = new AtomicBoolean();
 
-  /** Why the start was aborted; null unless it was, here. */
+  /** The reason if this class aborted startup, otherwise null. */
   private volatile @Nullable String refusal;
 
   /**
-   * Prepares the end of a member.
+   * Creates the handler for a member.
    *
-   * @param lastIndex of the member's log
+   * @param lastIndex supplies the last index in the member's Raft log
    */
   Exclusion(OpenedMember opened, LongSupplier lastIndex) {
     this.opened = opened;
@@ -109,7 +113,8 @@ final class Exclusion implements DirectoryGuard.Listener {
               + " permanently");
       return;
     }
-    // A supervisor would start it again and again, until it finds the original down.
+    // Persist the rejection, or a supervisor would keep restarting the copy until the original
+    // happened to be down.
     DirectoryRecords records = opened.storage.directories();
     records.refusedAsCopy();
     records
@@ -117,7 +122,7 @@ final class Exclusion implements DirectoryGuard.Listener {
         .onComplete(stored -> stop(finding + CopyCheck.remedy(now.name())));
   }
 
-  /** Reports that the cluster has removed this member. Only the first call counts. */
+  /** Handles this member's removal from the cluster. Only the first call takes effect. */
   void removed() {
     if (mayBeRecovered()) {
       return;
@@ -137,21 +142,21 @@ final class Exclusion implements DirectoryGuard.Listener {
   }
 
   /**
-   * Takes back a first start that was refused. Blocks.
+   * Rolls back a first startup that the cluster rejected. Blocks.
    *
-   * @throws StartException with the reason, if this class has aborted the start
+   * @throws StartException with the reason, if this class aborted startup
    */
   void afterFailedStart() {
     String reason = refusal;
     if (reason != null) {
-      if (mayBeginAnew()) { // entries may have arrived while the member stopped
+      if (mayBeginAnew()) { // recheck: entries may have arrived during shutdown
         OfflineDirectory.discardMember(opened.storage.directory().root());
       }
       throw new StartException(reason);
     }
   }
 
-  /** Returns the last words of a newcomer whose directory is emptied after its removal. */
+  /** Returns the exit message for a joining member that was removed and whose data is discarded. */
   static String dropped(long memberId) {
     return String.format(
         Locale.ROOT,
@@ -161,9 +166,9 @@ final class Exclusion implements DirectoryGuard.Listener {
   }
 
   /**
-   * Whether refusals by other members must be ignored. A recovered member connects to its former
-   * cluster until it has replayed the forced entry, and is then the only voter, which cannot be
-   * excluded. A member that was not recovered is refused again after its replay, and exits then.
+   * Whether rejections by peers must be ignored. A recovered member connects to its former cluster
+   * until it has replayed the forced entry. After that it is the only voter, which cannot be
+   * excluded. A member that was not recovered is rejected again after its replay, and exits then.
    */
   private boolean mayBeRecovered() {
     View view = opened.restored.apply().view();
@@ -171,7 +176,10 @@ final class Exclusion implements DirectoryGuard.Listener {
         || view.members().voters().equals(List.of(opened.info.memberId()));
   }
 
-  /** A newcomer that has never asked to vote holds only a copy of what the leader has. */
+  /**
+   * Whether the member's data may be discarded. A joining member that has never requested promotion
+   * only has a copy of the leader's data.
+   */
   private boolean mayBeginAnew() {
     boolean joining = opened.storage.directories().isJoining();
     return hasReceivedNothing()

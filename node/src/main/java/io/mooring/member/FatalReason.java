@@ -6,18 +6,18 @@ import io.mooring.log.LogException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a member cannot go on, for the last line of its log. The failure that an operator can repair,
- * such as a full disk, is often the cause of another exception.
+ * Explains a fatal error for the last line of the server log. A failure that an operator can fix,
+ * such as a full disk, is often wrapped in another exception.
  *
- * @param text the reason and, if there is one, the remedy
+ * @param text the reason, and the remedy if there is one
  * @param defect whether the stack trace is needed to understand the failure
  */
 public record FatalReason(String text, boolean defect) {
 
   /**
-   * Returns the reason of a failure.
+   * Returns the reason for a failure.
    *
-   * @param where the component that has failed
+   * @param where the component that failed
    */
   public static FatalReason of(String where, Throwable thrown) {
     Damage damage = Damage.provenBy(thrown);

@@ -20,21 +20,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes the fatal faults of a member on to its host, and ends the waits of its start and stop: the
- * part that has failed will never answer. Every fault passes here, so this is where a proof of
- * damage becomes the mark in the data directory. Any thread.
+ * Forwards a member's fatal errors to its host, and fails any startup or shutdown step that is
+ * waiting, since the failed component will never respond. Every fatal error passes through here, so
+ * this is also where proven corruption is recorded as a marker in the data directory. Thread-safe.
  */
 final class FirstFault implements FatalHandler {
 
   private static final Logger LOG = LoggerFactory.getLogger(FirstFault.class);
 
-  /** A disk that hangs must not keep a damaged member serving. */
+  /** A hung disk must not keep a corrupt member serving. */
   private static final long RECORD_TIMEOUT_SECONDS = 10;
 
   private final Host host;
   private final Promise<Void> fault = Promise.promise();
 
-  /** Completes when all faults so far are recorded, one after the other. */
+  /** Completes when all errors so far have been recorded. They are recorded one at a time. */
   private final AtomicReference<CompletableFuture<Void>> recorded =
       new AtomicReference<>(CompletableFuture.completedFuture(null));
 
@@ -44,7 +44,7 @@ final class FirstFault implements FatalHandler {
     this.host = host;
   }
 
-  /** Names the data directory, once it is locked. */
+  /** Sets the data directory, once it has been locked. */
   void recordIn(DataDirectory locked) {
     directory = locked;
   }
@@ -53,18 +53,18 @@ final class FirstFault implements FatalHandler {
   public void fatal(String where, Throwable cause) {
     try {
       record(cause);
-      host.fatal().fatal(where, cause); // before the waits end, since the server exits here
+      host.fatal().fatal(where, cause); // before failing the waiters, because the server exits here
     } finally {
       fault.tryFail(new StartException(FatalReason.of(where, cause).text()));
     }
   }
 
   /**
-   * Stores what the next start must know of a failure. A defect proves nothing, but damage may be
-   * its cause, so that start verifies the store.
+   * Persists what the next startup needs to know about a failure. An internal error doesn't prove
+   * corruption but may have been caused by it, so the next startup verifies the store.
    *
-   * <p>Blocks, also on an event loop: Raft must not go on meanwhile, nor a second fault end the
-   * process.
+   * <p>Blocks, even on an event loop: Raft must not continue in the meantime, and a second fatal
+   * error must not exit the process.
    */
   void record(Throwable failure) {
     DataDirectory locked = directory;
@@ -109,12 +109,12 @@ final class FirstFault implements FatalHandler {
     return fault.future().isComplete();
   }
 
-  /** Returns a future with the same result, which fails early if the member does. */
+  /** Returns a future that mirrors {@code step}, but fails early on a fatal error. */
   <T> Future<T> or(Future<T> step) {
     Promise<T> first = Promise.promise();
     step.onComplete(first::tryComplete, first::tryFail);
-    // The listener lives as long as the member, and must not keep a result, such as a view of a
-    // store.
+    // The listener lives as long as the member, so it must not retain a result such as a store
+    // view.
     AtomicReference<Consumer<Throwable>> onFault = new AtomicReference<>(first::tryFail);
     fault.future().onFailure(cause -> Objects.requireNonNull(onFault.get()).accept(cause));
     return first.future().onComplete(done -> onFault.set(cause -> {}));

@@ -20,8 +20,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Replaces port 0 in the URLs of a member by free ports. That must happen before the member starts:
- * its id follows from its peer URLs, and it publishes its client URLs before it listens on them.
+ * Replaces port 0 in a member's URLs with free ports. This must happen before startup, because the
+ * member ID is derived from the peer URLs, and the client URLs are published before they are bound.
  */
 public final class FreePorts {
 
@@ -31,9 +31,9 @@ public final class FreePorts {
   private FreePorts() {}
 
   /**
-   * Returns the flags of all URLs, with real ports.
+   * Returns flag overrides that replace port 0 with actual ports.
    *
-   * @throws StartException names a URL on whose host nobody can listen
+   * @throws StartException if a URL's host cannot be bound; names the URL
    */
   static Map<String, String> flags(NodeConfig config) {
     NodeConfig.Urls urls = config.urls();
@@ -50,7 +50,7 @@ public final class FreePorts {
             .members()
             .getOrDefault(config.name(), List.of())
             .equals(urls.advertisePeer())) {
-      flags.put("initial-cluster", ""); // stands for this member alone, at its advertised URLs
+      flags.put("initial-cluster", ""); // empty means only this member, at its advertised URLs
     }
     InetSocketAddress dns = config.dns().listen();
     if (dns != null && dns.getPort() == 0) {
@@ -73,7 +73,7 @@ public final class FreePorts {
     }
   }
 
-  /** Returns whether a port could be bound for UDP just now. */
+  /** Returns whether a UDP port can currently be bound. */
   public static boolean isFreeForUdp(InetAddress host, int port) {
     try (DatagramSocket probe = new DatagramSocket(port, host)) {
       return probe.isBound();
@@ -82,7 +82,7 @@ public final class FreePorts {
     }
   }
 
-  /** Whether one of these URLs has port 0. */
+  /** Whether any of these URLs has port 0. */
   static boolean hasAnyPort(List<URI> urls) {
     return urls.stream().anyMatch(FreePorts::isAnyPort);
   }
@@ -121,7 +121,7 @@ public final class FreePorts {
     }
   }
 
-  /** Returns the port of the most similar listen URL; 0 if there are only Unix sockets. */
+  /** Returns the port of the best-matching listen URL, or 0 if there are only Unix sockets. */
   private static int portFor(URI advertised, List<URI> listening) {
     return listening.stream()
         .filter(url -> MemberUrl.socketPath(url) == null)
@@ -133,11 +133,11 @@ public final class FreePorts {
   }
 
   /**
-   * Returns a free port, which stays free for about a minute. It has just had a connection, and
-   * while that is in TIME_WAIT the kernel hands the port to nobody who asks for any port. A
-   * listener that names it, with SO_REUSEADDR, still gets it.
+   * Returns a free port that stays reserved for about a minute. This method opens and closes a
+   * connection on it, and while that is in TIME_WAIT the kernel won't assign it as an ephemeral
+   * port. A listener can still bind it explicitly with SO_REUSEADDR.
    *
-   * @param host an address of this machine, or the wildcard
+   * @param host a local address or the wildcard address
    */
   public static int reserve(InetAddress host) throws IOException {
     try (ServerSocket listener = new ServerSocket();
@@ -146,7 +146,7 @@ public final class FreePorts {
       listener.bind(new InetSocketAddress(host, 0));
       InetAddress target = host.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : host;
       client.connect(new InetSocketAddress(target, listener.getLocalPort()), CONNECT_TIMEOUT_MS);
-      listener.accept().close(); // the side that closes first keeps its port
+      listener.accept().close(); // the side that closes first enters TIME_WAIT
       return listener.getLocalPort();
     }
   }

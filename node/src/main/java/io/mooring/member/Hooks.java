@@ -7,43 +7,46 @@ import io.mooring.member.peers.ClusterNetwork;
 import java.util.function.BooleanSupplier;
 
 /**
- * The places at which a program, such as {@code ControlledMember}, comes between a member and its
- * surroundings. Each default hands back the real thing, so other members pay nothing for them.
+ * Lets a host, such as {@code ControlledMember}, intercept a member's interactions with its
+ * environment. The defaults change nothing, so they add no overhead to other members.
  */
 public interface Hooks {
 
   Hooks NONE = new Hooks() {};
 
-  /** Called first on the threads that start and stop the member, which create all its others. */
+  /**
+   * Called first on the startup and shutdown threads, which create all of the member's other
+   * threads.
+   */
   default void threadBegins() {}
 
-  /** Returns the clock of the member. */
+  /** Returns the member's clock. */
   default Clock clock() {
     return Clock.SYSTEM;
   }
 
-  /** Returns the files of the log. */
+  /** Returns the file store to use for the Raft log. */
   default FileStore logFiles(FileStore real) {
     return real;
   }
 
-  /** Returns the size of a disk that has just been measured. */
+  /** Returns the disk measurement to use in place of the real one. */
   default DiskSpace.Disk disk(DiskSpace.Disk real) {
     return real;
   }
 
-  /** Returns the free space for a snapshot or a copy of the store, which has just been measured. */
+  /** Returns the free space available for a snapshot or store copy, given the measured value. */
   default long standbyFreeBytes(long real) {
     return real;
   }
 
-  /** Called on the raft loop, before the network connects to any member. */
+  /** Called on the Raft event loop, before the network connects to any peer. */
   default void networkBuilt(ClusterNetwork network) {}
 
   /**
-   * Called on the starting thread once the member has a leader, before it listens for clients.
+   * Called on the startup thread once the member has a leader, before it opens its client ports.
    *
-   * @param othersServe whether the cluster can do without this member just now
+   * @param othersServe whether the cluster can currently do without this member
    */
   default void beforeClients(BooleanSupplier othersServe) {}
 }

@@ -6,15 +6,16 @@ import io.mooring.log.LogConfig;
 import java.util.function.BooleanSupplier;
 
 /**
- * What a member gets from the program that it runs in.
+ * What the hosting server or application provides to a member.
  *
- * @param resources its share of the process
- * @param threadPrefix begins the names of its threads; empty for the server
- * @param logSegmentBytes size of the files that its log allocates in advance
- * @param fatal called when the member has failed and cannot go on; it must still be closed
- * @param removed called once, on an event loop, when the cluster has removed the member; it is then
- *     of no use and should be closed
- * @param closing whether the host no longer wants a member that is waiting for its discovery
+ * @param resources the member's share of the process's heap and processors
+ * @param threadPrefix the prefix for thread names; empty for the standalone server
+ * @param logSegmentBytes the size of the preallocated Raft log segments
+ * @param fatal called when the member has failed and cannot continue; it must still be closed
+ * @param removed called once, on an event loop, when the member is removed from the cluster; it is
+ *     then unusable and should be closed
+ * @param closing whether the host wants to abort a startup that is still waiting, such as for
+ *     discovery
  */
 record Host(
     Resources resources,
@@ -25,7 +26,7 @@ record Host(
     BooleanSupplier closing,
     Hooks hooks) {
 
-  /** Returns the host of a member that has the process to itself. */
+  /** Returns the host for a member that has the whole process to itself. */
   static Host process(FatalHandler fatal, Runnable removed, Hooks hooks) {
     return new Host(
         Resources.PROCESS, "", LogConfig.SEGMENT_BYTES, fatal, removed, () -> false, hooks);

@@ -35,28 +35,28 @@ import java.util.concurrent.TimeUnit;
  * <pre>
  *   event loop    Raft and its messages                   {@link RaftVerticle}
  *   event loop    peer URLs: requests and snapshots       {@code ClusterNetwork}
- *   event loop    lease clock and other periodic tasks    {@link LeaseVerticle}
- *   event loops   clients, one loop for each processor    ClientVerticle
- *   event loop    health checks, if probes are on         RegistryVerticle
- *   log           writes and syncs the log
- *   log-files     prepares and deletes segments of the log
+ *   event loop    lease expiry and other periodic tasks   {@link LeaseVerticle}
+ *   event loops   clients, one loop per processor         ClientVerticle
+ *   event loop    health checks, if probes are enabled    RegistryVerticle
+ *   log           writes and fsyncs the Raft log
+ *   log-files     preallocates and deletes Raft log segments
  *   apply         runs the state machine and commits to the engine
- *   delete        deletes large ranges, while the apply thread goes on
+ *   delete        deletes large ranges while the apply thread continues
  *   prefetch      read keys ahead of the apply thread, only while the store is cold
- *   transfer      prepares snapshots for other members, and loads theirs
- *   range-reader  read the ranges of those snapshots, only while one is sent
+ *   transfer      prepares outgoing Raft snapshots and loads incoming ones
+ *   range-reader  read an outgoing snapshot's ranges, only while it is being sent
  *   verify        verifies the store
- *   resolver      look up host names, only while a connection is opened
+ *   resolver      resolve host names, only while a connection is being opened
  * </pre>
  *
- * Tasks on an event loop never block; tasks on the other threads may.
+ * <p>Tasks on an event loop must not block; tasks on the other threads may.
  */
 public final class Loops {
 
-  /** Vert.x logs a warning when a task occupies an event loop for longer. */
+  /** Vert.x logs a warning when a task blocks an event loop for longer than this. */
   private static final long BLOCKED_LOOP_MS = 500;
 
-  /** The event loops before those of clients, in the order in which a start takes them. */
+  /** The event loops that precede the client loops, in the order in which startup acquires them. */
   private static final List<String> SINGLE_LOOPS = List.of("peer", "raft", "lease");
 
   private final Vertx vertx;
@@ -115,10 +115,10 @@ public final class Loops {
   }
 
   /**
-   * Creates Vert.x and starts the threads.
+   * Creates the Vert.x instance and starts the threads.
    *
-   * @param connections decides about each connection that is accepted
-   * @param probes whether health checks need a loop of their own
+   * @param connections admits or rejects each accepted connection
+   * @param probes whether health checks need their own event loop
    */
   static Loops start(ClientConnections connections, boolean probes, Host host, FatalHandler fatal) {
     int clientLoops = host.resources().processors();
@@ -138,8 +138,8 @@ public final class Loops {
   }
 
   /**
-   * Returns a pool whose threads start with their first task, and end after a minute without one. A
-   * full queue drops its oldest task.
+   * Returns a pool whose threads start on demand and exit after a minute of idleness. If the queue
+   * is full, the oldest task is dropped.
    */
   private static ThreadPoolExecutor pool(
       String name, int threads, BlockingQueue<Runnable> queue, FatalHandler fatal) {
@@ -160,7 +160,9 @@ public final class Loops {
     return pool;
   }
 
-  /** Linux shows 15 characters of a name, in which all event loops of Vert.x look alike. */
+  /**
+   * Linux truncates thread names to 15 characters, which makes all Vert.x event loops look alike.
+   */
   private void nameSingleLoops() {
     List<Executor> all = eventLoops();
     for (int i = 0; i < SINGLE_LOOPS.size(); i++) {
@@ -169,7 +171,7 @@ public final class Loops {
     }
   }
 
-  /** Tells the event loops from those of the host's own Vert.x, and of other members. */
+  /** Distinguishes these event loops from those of the host's own Vert.x and of other members. */
   private void nameEventLoops(String prefix) {
     List<Executor> all = eventLoops();
     for (int i = 0; i < all.size(); i++) {
@@ -183,14 +185,16 @@ public final class Loops {
     }
   }
 
-  /** All event loops. Vert.x does not watch the duration of the tasks that they get this way. */
+  /** Returns all event loops. Tasks submitted this way bypass Vert.x's blocked-thread checker. */
   public List<Executor> eventLoops() {
     List<Executor> all = new ArrayList<>();
     VertxContext.eventLoops(vertx).forEach(all::add);
     return all;
   }
 
-  /** Uses epoll where it loads: it needs fewer system calls for a request than the JDK's NIO. */
+  /**
+   * Uses epoll if available, because it needs fewer system calls per request than the JDK's NIO.
+   */
   private static Transport transport() {
     Transport epoll = Transport.EPOLL;
     return epoll != null && epoll.available() ? epoll : Transport.NIO;
@@ -199,16 +203,13 @@ public final class Loops {
   /**
    * Deploys a verticle and waits until it has started.
    *
-   * @param name for the error message when it does not start in time
+   * @param name used in the error message if it does not start in time
    */
   void deploy(VerticleBase verticle, String name) {
     Futures.await(VerticleLoops.deploy(vertx, verticle), "starting " + name);
   }
 
-  /**
-   * Undeploys a verticle, and waits until it has stopped. One whose start has failed is gone
-   * already.
-   */
+  /** Undeploys a verticle and waits until it has stopped. Does nothing if it failed to start. */
   void undeploy(VerticleBase verticle, String name) {
     String id = verticle.deploymentID();
     if (vertx.deploymentIDs().contains(id)) {
@@ -237,22 +238,24 @@ public final class Loops {
     return vertx;
   }
 
-  /** The connections of clients. */
+  /** Returns the client connections. */
   public ClientConnections connections() {
     return connections;
   }
 
-  /** Receives the connections of all listeners of this Vert.x. */
+  /**
+   * Returns the acceptor that receives the connections of every listener in this Vert.x instance.
+   */
   ConnectionAcceptor acceptor() {
     return acceptor;
   }
 
-  /** Number of event loops for clients. */
+  /** Returns the number of client event loops. */
   int clientLoops() {
     return clientLoops;
   }
 
-  /** Where the futures complete that the thread which starts and stops the member waits for. */
+  /** Returns the event loop that completes the futures on which startup and shutdown wait. */
   public VertxLoop caller() {
     return caller;
   }
@@ -281,7 +284,7 @@ public final class Loops {
     return verify;
   }
 
-  /** Ends the threads that use log and engine, after their remaining tasks. */
+  /** Stops the threads that use the Raft log and the engine, after their remaining tasks. */
   void closeWriters() {
     prefetch.shutdown();
     verify.close();
@@ -292,7 +295,7 @@ public final class Loops {
     log.close();
   }
 
-  /** Ends all threads after their remaining tasks, and then the event loops. */
+  /** Stops all threads after their remaining tasks, and then the event loops. */
   void close() {
     closeWriters();
     files.close();

@@ -25,9 +25,9 @@ import io.vertx.core.Future;
 import java.util.List;
 
 /**
- * The second stage of a start, and a member below its services: the {@link Replica} on the real
- * network between members. It is built on the event loop of Raft. The thread that starts and stops
- * the member calls {@link #start} and {@link #close}.
+ * The second startup stage, which is a member without its client services: the {@link Replica},
+ * connected to the real peer network. It is constructed on the Raft event loop. {@link #start} and
+ * {@link #close} are called by the thread that starts and stops the member.
  */
 public final class MemberCore implements RaftVerticle.Parts {
 
@@ -62,7 +62,10 @@ public final class MemberCore implements RaftVerticle.Parts {
     opened.host.hooks().networkBuilt(network);
   }
 
-  /** Starts what runs beside Raft. Damaged members get help from now on, also without a leader. */
+  /**
+   * Starts the components that run alongside Raft. From now on this member can help repair a
+   * corrupt peer, even without a leader.
+   */
   void start() {
     Bootstrap bootstrap = opened.storage.bootstrap();
     replica.start(bootstrap.founding() == null ? List.of() : bootstrap.members());
@@ -101,7 +104,7 @@ public final class MemberCore implements RaftVerticle.Parts {
     SnapshotMetrics.register(metrics, replica.snapshots().meter());
   }
 
-  /** A member that joins is a learner before it has received the table that says so. */
+  /** A joining member is a learner even before it receives the member table that says so. */
   private boolean isLearner() {
     long memberId = opened.info.memberId();
     Member self = apply().view().members().get(memberId);
@@ -113,26 +116,26 @@ public final class MemberCore implements RaftVerticle.Parts {
             .anyMatch(member -> member.getID() == memberId && member.getIsLearner());
   }
 
-  /** Ends a start that is in progress, and shortens a stop. Any thread. */
+  /** Aborts a startup in progress and speeds up shutdown. Thread-safe. */
   public void abort() {
     opened.abort();
   }
 
-  /** Stops the replica, and closes its engines and its log. */
+  /** Stops the replica, and closes its engines and Raft log. */
   void close(CloseSequence closing, Runnable undeployRaft) {
     replica.cancelMaintenance();
     opened.loops.verify().close();
     closing
         .then("stopping Raft", undeployRaft)
-        // Only now, when every linearizable read has its response.
+        // Only after Raft has stopped, when every linearizable read has been completed.
         .then("closing the readers", opened.readers::close);
     if (!opened.fatal.happened()) {
       for (Replica.StopStep step : replica.closingSteps(opened.loops.caller())) {
         closing.then(step.action(), () -> await(step));
       }
     }
-    if (opened.fatal.happened()) { // perhaps only just
-      // On this thread, since those of engine and log may have failed.
+    if (opened.fatal.happened()) { // possibly during the steps above
+      // Close them on this thread, because the engine and log threads may have failed.
       closing
           .then("stopping the Raft log and storage engine threads", opened.loops::closeWriters)
           .then("closing the engines", replica.snapshots()::abandon)

@@ -19,17 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fits the ledger of a member to its engine, and its settings to the ledger. A setting that asks
- * for more than the ledger can spare is lowered, with a warning.
+ * Sizes a member's memory ledger for its engine, and fits its settings into the ledger. A setting
+ * that needs more memory than the ledger can spare is reduced, with a warning.
  */
 final class MemberMemory {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberMemory.class);
 
-  /** Request, entry, command and rows of a write take about this multiple of its size. */
+  /** A write's request, entry, command and rows together take about this multiple of its size. */
   private static final int WRITE_FACTOR = 3;
 
-  /** The engines' caches fill half of their option. */
+  /** An engine's cache occupies half of its configured size. */
   private static final int CACHE_OPTION_FACTOR = 2;
 
   private final long heapBytes;
@@ -51,7 +51,8 @@ final class MemberMemory {
     this.largestWriteBytes = WRITE_FACTOR * maxRequestBytes;
     long storeBytes = given.provider().defaultQuotaBytes(heapBytes);
     if (storeBytes > 0) {
-      // Deleting all keys adds half of the store. A larger revision fits only a smaller store.
+      // Deleting all keys takes half the store's size again. A larger revision only fits if the
+      // store is smaller.
       limits.put(MemoryUse.STORE, storeBytes);
       limits.put(
           MemoryUse.REVISION,
@@ -77,7 +78,10 @@ final class MemberMemory {
     return new ConfiguredEngine(given.provider(), options, given.syncs());
   }
 
-  /** Sizes an account by a setting that is a multiple of it, and returns the value in force. */
+  /**
+   * Sizes an account from a setting that is {@code factor} times as large, and returns the
+   * setting's effective value.
+   */
   private long setAside(MemoryUse use, String setting, long wantedBytes, int factor) {
     MemoryLedger before = new MemoryLedger(heapBytes, limits);
     long maxBytes = factor * (before.account(use).capacityBytes() + before.spareBytes());
@@ -99,15 +103,15 @@ final class MemberMemory {
     return ledger;
   }
 
-  /** Returns the engine with options that fit. */
+  /** Returns the engine, with its options reduced to fit the heap. */
   ConfiguredEngine engine() {
     return engine;
   }
 
   /**
-   * Lends what the store cannot need at its present size.
+   * Lends clients the memory that the store cannot need at its current size.
    *
-   * @param standbyBytes a second store on the heap, while a snapshot arrives
+   * @param standbyBytes the heap used by a second store while a snapshot is being received
    */
   void lendIdleStore(Supplier<View> view, LongSupplier standbyBytes) {
     long revisionBytes = ledger.account(MemoryUse.REVISION).capacityBytes();
@@ -118,22 +122,28 @@ final class MemberMemory {
     }
     LongSupplier store = () -> view.get().engine().stats().heapBytes() + standbyBytes.getAsLong();
     ledger.lendIdle(MemoryUse.STORE, store);
-    // The tombstones with which a full store exceeds its account are the revision that was
-    // expected.
+    // If tombstones push a full store over its account, they are the revision that the memory was
+    // reserved for, so don't count them twice.
     long bothBytes = ledger.account(MemoryUse.STORE).capacityBytes() + revisionBytes;
     ledger.lendRevision(
         () -> Math.min(largestRevision.getAsLong(), Math.max(0, bothBytes - store.getAsLong())),
         largestWriteBytes);
   }
 
-  /** Exceeds the limit only if the tables alone do, which then shrinks the clients' pool. */
+  /**
+   * Returns the heap to reserve for a revision. It exceeds the limit only if the tables alone do,
+   * which then shrinks the client pool.
+   */
   private long neededRevisionBytes(View view, long limitBytes) {
     long tableBytes = TableLimits.borrowedBytes(view, MemoryUse.REVISION.limitBytes(heapBytes));
     long changeBytes = largestWriteBytes + Estimate.reservedHeapBytes(view.engine().base().state());
     return Math.max(tableBytes, Math.min(limitBytes, tableBytes + changeBytes));
   }
 
-  /** Returns what clients have left for a revision; unlimited if they have borrowed none of it. */
+  /**
+   * Returns the revision memory that clients haven't borrowed; unlimited if they have borrowed
+   * none.
+   */
   long unlentRevisionBytes() {
     long lentBytes = ledger.lentBytes(MemoryUse.REVISION);
     return lentBytes == 0

@@ -115,10 +115,10 @@ final class MemberStart {
   }
 
   /**
-   * Starts a member with a share of the process, and waits until it serves.
+   * Starts a member in the given host, and waits until it is serving.
    *
-   * @param checked called once on this thread, before the log is replayed
-   * @throws StartException when the member cannot start; nothing is left open
+   * @param checked called once on this thread, before the Raft log is replayed
+   * @throws StartException if the member cannot start; nothing is left open
    */
   static RunningMember run(NodeConfig config, Host host, Consumer<OpenedMember> checked) {
     MemberTls tls = MemberTls.open(config);
@@ -148,7 +148,7 @@ final class MemberStart {
     parts.add("stopping requests to former members", Newcomers.announce(core));
 
     GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
-    Catalogue catalogue = newCatalogue(); // it has no thread yet
+    Catalogue catalogue = newCatalogue(); // starts no thread yet
     LeaseVerticle<BackgroundTasks> leaseVerticle =
         BackgroundTasks.verticle(core, catalogue, calls::failedCalls);
     deploy(leaseVerticle, "the lease clock");
@@ -203,7 +203,7 @@ final class MemberStart {
 
   private void awaitReplay(Logins logins) {
     opened.awaitServing();
-    core.apply().sendTokensTo(logins.tokens()::issued); // not the old ones of the replay
+    core.apply().sendTokensTo(logins.tokens()::issued); // skips the old tokens in the replayed log
   }
 
   private void startCatalogue(Catalogue catalogue) {
@@ -212,7 +212,10 @@ final class MemberStart {
     }
   }
 
-  /** Publishes this member, waits until it votes, and makes it ready to lead. */
+  /**
+   * Publishes this member's attributes, waits for any automatic promotion, and prepares it to act
+   * as leader.
+   */
   private void joinCluster(BackgroundTasks background, ClientApi api) {
     publish();
     Newcomers.awaitVote(core);
@@ -238,17 +241,18 @@ final class MemberStart {
         || connectedMembers().stream().anyMatch(core.network()::servesClients);
   }
 
-  /** Without these, the client ports stay closed until there is a quorum, as in etcd. */
+  /** Without such listeners, the client ports stay closed until there is a quorum, as in etcd. */
   private boolean hasRegistryListeners() {
     return config.catalogue().enabled() && (servesDns() || !config.dialects().isEmpty());
   }
 
-  /** Returns the ports that it has bound, without those of the dialects. */
+  /** Opens the client listeners, and returns the bound ports except those of compatibility APIs. */
   private List<Integer> listenForClients(ClientApi api) {
     List<ClientListener> listeners = clientListeners();
     loops.connections().limitFiles(reservedFiles());
     loops.connections().countIn(opened.shares);
-    // Already now: after a restart all clients connect as soon as the first loop listens.
+    // Do this before binding: after a restart, all clients connect as soon as the first event loop
+    // listens.
     loops.connections().guard(listeners.stream().map(each -> each.address().port()).toList());
     ClientServer clients =
         Futures.await(
@@ -262,13 +266,13 @@ final class MemberStart {
     closeLater("closing the client listeners", clients::stop);
     core.network().peers().setClientPortsOpen(true);
     parts.add("announcing the shutdown", () -> core.network().peers().setClientPortsOpen(false));
-    loops.connections().guard(clients.ports()); // also those that the system has chosen
+    loops.connections().guard(clients.ports()); // now including the ephemeral ports
     return clients.ports().subList(0, clients.ports().size() - config.dialects().size());
   }
 
-  /** The file descriptors that engine, DNS and probes may take. */
+  /** Returns the number of file descriptors to reserve for the engine, DNS and probes. */
   private long reservedFiles() {
-    // There are two stores while a snapshot is loaded, and other members ask for probes, too.
+    // Two stores are open while a snapshot is being loaded, and peers can request probes too.
     return 2L * opened.storage.maxEngineFiles()
         + (servesDns() ? Limits.DNS_CONNECTIONS + Limits.DNS_ADDRESSES : 0)
         + (config.catalogue().probedNetworks().isEmpty() ? 0 : 2 * OpenFiles.MAX_PROBES);
@@ -326,7 +330,7 @@ final class MemberStart {
               opened.ledger,
               opened.host.threadPrefix() + "dns");
     } catch (RuntimeException | LinkageError e) {
-      labels.close(); // otherwise the server does
+      labels.close(); // otherwise the DNS server closes it
       throw e;
     }
     parts.add("closing the DNS server", server::close);
@@ -348,7 +352,8 @@ final class MemberStart {
   }
 
   /**
-   * Waits for the first answers, or their timeout: the next member may stop once this one is ready.
+   * Starts sharing verified passwords with peers. Waits until the first round finishes or times
+   * out, because the next member may be stopped as soon as this one is ready.
    */
   private void sharePasswords(PasswordLogins passwords) {
     core.network().servePasswords(passwords);
@@ -389,7 +394,9 @@ final class MemberStart {
     return listeners;
   }
 
-  /** Returns the listener for the URLs of one address: a plain one, a secure one, or both. */
+  /**
+   * Returns the listener for the URLs that share one address, which may be plaintext, TLS or both.
+   */
   private ClientListener clientListener(List<URI> urls, Traffic traffic, String dialect) {
     SocketAddress address = ListenAddresses.of(urls.get(0));
     boolean secure = urls.stream().anyMatch(MemberUrl::isSecure);

@@ -21,7 +21,7 @@ import io.mooring.snapshot.StandbySpace;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** The open data directory, log and storage engine of a member. {@link StorageStart} opens them. */
+/** A member's open data directory, Raft log and storage engine. {@link StorageStart} opens them. */
 public final class MemberStorage implements Environment.Storage {
 
   private final Host host;
@@ -38,7 +38,7 @@ public final class MemberStorage implements Environment.Storage {
   private final boolean blank;
   private final long replayIndex;
 
-  /** Null once the replica runs, which may replace it. */
+  /** Null once the replica is running, because the replica may replace the engine. */
   private volatile @Nullable MvccEngine engine;
 
   MemberStorage(
@@ -67,32 +67,33 @@ public final class MemberStorage implements Environment.Storage {
     replayIndex = log.commitIndex();
   }
 
-  /** The cluster and the member to which the data belongs. */
+  /** Returns the cluster and member that the data belongs to. */
   Identity identity() {
     return directory.format().identity();
   }
 
-  /** The name of the storage engine. */
   String engineName() {
     return directory.format().engine();
   }
 
-  /** The cluster as far as it was known before the log was read. */
+  /** Returns what was known about the cluster before the Raft log was read. */
   public Bootstrap bootstrap() {
     return bootstrap;
   }
 
-  /** The ids of this data directory and of those of the other members. */
+  /** Returns the data directory IDs of this member and its peers. */
   DirectoryRecords directories() {
     return directories;
   }
 
-  /** Whether the directory held no data at the start: no entry of a leader, and no backup. */
+  /**
+   * Whether the directory had no data at startup: no entry from a leader and no restored backup.
+   */
   boolean wasBlank() {
     return blank;
   }
 
-  /** The last entry that the log had as committed at the start. */
+  /** Returns the Raft log's commit index at startup. */
   long replayIndex() {
     return replayIndex;
   }
@@ -125,21 +126,23 @@ public final class MemberStorage implements Environment.Storage {
     return Check.present(engine, "the engine belongs to the replica");
   }
 
-  /** Leaves the engine to the replica, so that its memory is freed when it is replaced. */
+  /**
+   * Drops the reference to the engine, so that its memory is freed when the replica replaces it.
+   */
   void forgetEngine() {
     engine = null;
   }
 
   /**
-   * Returns the quota of the engine.
+   * Returns the engine's space quota.
    *
-   * @param setBytes value of the setting, see {@link SpaceQuota#of}
+   * @param setBytes the configured value; see {@link SpaceQuota#of}
    */
   SpaceQuota quota(long setBytes) {
     return SpaceQuota.of(setBytes, configured.provider(), host.resources());
   }
 
-  /** The file descriptors that one store of the engine may take. */
+  /** Returns the maximum number of file descriptors that one store uses. */
   int maxEngineFiles() {
     return configured.provider().maxOpenFiles();
   }
@@ -148,7 +151,6 @@ public final class MemberStorage implements Environment.Storage {
     return configured.provider().shrinksFiles();
   }
 
-  /** Events of the engine's background work. */
   EngineEvents engineEvents() {
     return engineEvents;
   }
@@ -173,7 +175,7 @@ public final class MemberStorage implements Environment.Storage {
     return host.hooks().disk(DiskSpace.Disk.of(directory.log()));
   }
 
-  /** Where temporary files may be created; they are deleted as soon as they are open. */
+  /** Returns the directory for temporary files, which are deleted as soon as they are opened. */
   Path temporaryFiles() {
     return directory.root();
   }
@@ -193,20 +195,22 @@ public final class MemberStorage implements Environment.Storage {
     return log;
   }
 
-  /** Closes everything. Only before a Raft driver has taken the log. */
+  /** Closes everything. Only valid before a Raft driver has taken ownership of the log. */
   void close() {
     CloseSequence closing = new CloseSequence();
     closeLogAndEngine(closing);
     closing.then("releasing the data directory", this::release);
   }
 
-  /** Leaves the directory locked. Only before a Raft driver has taken the log. */
+  /**
+   * Leaves the directory locked. Only valid before a Raft driver has taken ownership of the log.
+   */
   void closeLogAndEngine(CloseSequence closing) {
     closing.then("closing the Raft log", () -> log.close(false));
     closing.then("closing the engine", engine()::close);
   }
 
-  /** Unlocks the directory, after the drivers of log and engine have closed them. */
+  /** Unlocks the directory, after the drivers have closed the log and the engine. */
   void release() {
     release(verification, directory);
   }

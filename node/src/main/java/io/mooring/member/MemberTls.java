@@ -20,10 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS of a member.
+ * A member's TLS contexts.
  *
- * @param clients for client URLs and metrics URLs
- * @param peers for peer URLs and for connections to other members
+ * @param clients for the client and metrics URLs
+ * @param peers for the peer URLs and for connections to other members
  */
 public record MemberTls(Tls clients, Tls peers) {
 
@@ -32,13 +32,13 @@ public record MemberTls(Tls clients, Tls peers) {
   /**
    * Reads all certificates and keys.
    *
-   * @throws StartException names the setting of a file that cannot be used
+   * @throws StartException if a file is unusable; names its setting
    */
   static MemberTls open(NodeConfig config) {
     return new MemberTls(read(config.tls().clients()), read(config.tls().peers()));
   }
 
-  /** Reads the certificates and keys of one side, and throws as {@link #open} does. */
+  /** Reads either the client or the peer certificates and keys. Throws like {@link #open}. */
   public static Tls read(TlsConfig side) {
     try {
       return new Tls(side, Instant::now);
@@ -53,7 +53,7 @@ public record MemberTls(Tls clients, Tls peers) {
   }
 
   /**
-   * Begins to follow changes of the files.
+   * Starts watching the certificate files for changes.
    *
    * @throws StartException if a self-signed certificate cannot be saved
    */
@@ -86,7 +86,10 @@ public record MemberTls(Tls clients, Tls peers) {
     }
   }
 
-  /** The guides for moving give a dialect a plain address, whatever protects the client URLs. */
+  /**
+   * Warns of plaintext compatibility API listeners. The migration guides use a plaintext address
+   * regardless of how the client URLs are secured.
+   */
   private static void checkDialects(NodeConfig config, Dangers dangers) {
     Dangers.Danger danger =
         dangers.declare("plain-listener", "A listener without TLS bypasses client certificates");

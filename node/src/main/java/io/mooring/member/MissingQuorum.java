@@ -9,12 +9,12 @@ import io.mooring.raft.RaftStatus;
 import io.vertx.core.Promise;
 
 /**
- * Finds out whether a member that starts has a state worth serving, but no leader. A member that
- * has never served has no such state: its empty lists would replace the copies of its clients.
+ * Detects that a starting member has state worth serving but no leader. A member that has never
+ * served has no such state: its empty service lists would overwrite its clients' cached copies.
  */
 final class MissingQuorum {
 
-  /** Members that start together have elected a leader by then. */
+  /** Members that start together elect a leader within this many election timeouts. */
   private static final int ELECTION_TIMEOUTS = 3;
 
   private final Loop loop;
@@ -31,9 +31,9 @@ final class MissingQuorum {
   }
 
   /**
-   * Blocks until the member has replayed its log and waited in vain for a leader.
+   * Blocks until the member has replayed its Raft log and timed out waiting for a leader.
    *
-   * @return false as soon as it has a leader, or its start is aborted
+   * @return true in that case; false as soon as it has a leader or startup is aborted
    */
   static boolean await(MemberCore core) {
     MissingQuorum quorum = new MissingQuorum(core);

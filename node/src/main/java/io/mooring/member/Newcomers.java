@@ -19,15 +19,15 @@ import io.mooring.peer.NewcomerNetwork;
 import io.vertx.core.Future;
 import java.util.List;
 
-/** Connects the package {@code membership} with a member that has started. */
+/** Wires the {@code membership} package into a member that has started. */
 final class Newcomers {
 
-  /** Election timeouts that the leader has for a promotion. */
+  /** The timeout for a promotion request to the leader, in election timeouts. */
   private static final int PROMOTE_TIMEOUTS = 2;
 
   private Newcomers() {}
 
-  /** Returns the service with which the member answers newcomers, on the peer loop. */
+  /** Returns the service that responds to joining members, on the peer event loop. */
   static JoinService service(MemberCore core) {
     NodeConfig config = core.opened.config;
     return new JoinService(
@@ -45,7 +45,7 @@ final class Newcomers {
         config.timing().electionTimeoutNs());
   }
 
-  /** Opens a new connection, since an open one may lead to an earlier address of the host. */
+  /** Uses a new connection, because an existing one may lead to the host's previous address. */
   private static Future<ClusterDescription> probe(
       MemberCore core, String url, long newcomerId, long timeoutNs) {
     DescribeCluster request = DescribeCluster.newBuilder().setNewcomerId(newcomerId).build();
@@ -53,7 +53,7 @@ final class Newcomers {
     return network.describe(url, request, timeoutNs).andThen(answered -> network.close());
   }
 
-  /** Starts the {@link ClusterAnnouncer} of a member, and returns what stops it. Blocks. */
+  /** Starts a member's {@link ClusterAnnouncer}, and returns a task that stops it. Blocks. */
   static Runnable announce(MemberCore core) {
     NodeConfig config = core.opened.config;
     List<String> founderUrls =
@@ -92,10 +92,10 @@ final class Newcomers {
   }
 
   /**
-   * Waits until a member that has joined by itself votes. It serves no client before, so a rolling
-   * update does not take it for a part of the majority.
+   * Waits until an automatically joined member becomes a voter. It serves no clients until then, so
+   * a rolling update doesn't count it toward the quorum.
    *
-   * @throws io.mooring.api.error.EtcdException when the start is aborted
+   * @throws io.mooring.api.error.EtcdException if startup is aborted
    */
   static void awaitVote(MemberCore core) {
     long memberId = core.opened.info.memberId();
@@ -118,7 +118,7 @@ final class Newcomers {
               electionTimeoutNs);
       Futures.awaitWithoutLimit(core.opened.fatal.or(promotion.start()), "waiting for promotion");
     }
-    if (records.isJoining()) { // an operator has promoted it, or has taken it over
+    if (records.isJoining()) { // an operator promoted it or switched it to manual membership
       Futures.await(core.opened.fatal.or(records.endJoining(loop).otherwiseEmpty()), "storing");
     }
   }

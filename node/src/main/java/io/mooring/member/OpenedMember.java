@@ -33,11 +33,12 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * The first stage of a start: the member has its threads, its files and its restored state, and
- * talks to no other member yet. It is the real {@link Environment} of the replica, and its fields
- * are what all later stages share.
+ * The first startup stage: the member has its threads, files and restored state, but doesn't
+ * communicate with peers yet. It provides the replica's real {@link Environment}, and all later
+ * stages share its fields.
  *
- * <p>The thread that starts and stops the member runs everything here except {@link #abort}.
+ * <p>Except for {@link #abort}, everything here runs on the thread that starts and stops the
+ * member.
  */
 final class OpenedMember {
 
@@ -60,9 +61,9 @@ final class OpenedMember {
   private final RaftVerticle<MemberCore> raft;
 
   /**
-   * Starts the threads, and opens the data directory, after a repair if one is due.
+   * Starts the threads and opens the data directory, repairing it first if necessary.
    *
-   * @throws StartException names the file or setting that cannot be used; nothing is left open
+   * @throws StartException if a file or setting is unusable, which it names; nothing is left open
    */
   static OpenedMember open(NodeConfig config, Host host, MemberTls tls) {
     FirstFault fatal = new FirstFault(host);
@@ -84,12 +85,14 @@ final class OpenedMember {
     }
   }
 
-  /** Repairs damage that an earlier run has marked, or that the opening finds. */
+  /**
+   * Opens the member, repairing any corruption that an earlier run marked or that opening finds.
+   */
   private static OpenedMember openRepaired(
       NodeConfig config, Host host, Loops loops, MemberTls tls, FirstFault fatal) {
     Repair repair = new Repair(config, host, loops, tls, fatal);
     while (true) {
-      repair.run(); // it refuses a second damage, which ends this loop
+      repair.run(); // throws on a second corruption, which ends this loop
       try {
         return new OpenedMember(config, host, loops, tls, fatal);
       } catch (RuntimeException e) {
@@ -177,9 +180,9 @@ final class OpenedMember {
   }
 
   /**
-   * Listens for the other members and begins to replay the log.
+   * Starts listening for peers and replaying the Raft log.
    *
-   * @throws RuntimeException when that is not possible; {@link #close} is still needed
+   * @throws RuntimeException on failure; {@link #close} must still be called
    */
   MemberCore join() {
     reportUnknownSettings();
@@ -191,7 +194,7 @@ final class OpenedMember {
   }
 
   /**
-   * Waits until the log is replayed and a leader is known.
+   * Waits until the Raft log has been replayed and a leader is known.
    *
    * @throws EtcdException after {@link #abort}
    */
@@ -199,7 +202,7 @@ final class OpenedMember {
     Futures.awaitWithoutLimit(fatal.or(raft.serving()), "replaying the Raft log");
   }
 
-  /** Ends a start that is in progress, and shortens {@link #close}. Any thread. */
+  /** Aborts a startup in progress and speeds up {@link #close}. Thread-safe. */
   void abort() {
     raft.abort();
   }
@@ -212,11 +215,11 @@ final class OpenedMember {
   }
 
   /**
-   * Closes everything, each part before those that it needs. Nothing above the {@link MemberCore}
-   * runs any more.
+   * Closes everything, each component before its dependencies. Everything above the {@link
+   * MemberCore} must already be stopped.
    *
-   * @throws RuntimeException the first failure, with the others as suppressed exceptions; all the
-   *     rest is closed nevertheless
+   * @throws RuntimeException the first failure, with the others as suppressed exceptions; the
+   *     remaining components are still closed
    */
   void close() {
     CloseSequence closing = new CloseSequence();
@@ -233,7 +236,7 @@ final class OpenedMember {
         .end();
   }
 
-  /** Every user of the console sees a danger, so it quotes nothing from the member's settings. */
+  /** Every console user can see health warnings, so this one quotes nothing from the settings. */
   private void reportUnknownSettings() {
     Dangers.Danger danger =
         dangers.declare("unknown-setting", "An unknown setting is being ignored");

@@ -15,14 +15,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes a member's name and client URLs. Like etcd it repeats this until it succeeds: the quorum
- * may be lost again at any moment. Confined to its loop.
+ * Proposes a member's name and client URLs. Like etcd, it retries until it succeeds, because the
+ * quorum may be lost again at any moment. Confined to one event loop.
  */
 final class Publication {
 
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
 
-  /** A member that still catches up refuses at once, and needs its processors for that. */
+  /**
+   * A member that is still catching up rejects the proposal immediately, and needs its CPU to catch
+   * up.
+   */
   private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final Loop loop;
@@ -36,7 +39,10 @@ final class Publication {
     this.command = command;
   }
 
-  /** Begins, from any thread. Fails if Raft stops, or the state machine refuses the command. */
+  /**
+   * Starts proposing. Thread-safe. The future fails if Raft stops or the state machine rejects the
+   * command.
+   */
   static Future<Void> propose(Loop loop, Proposals raft, Command command) {
     Publication publication = new Publication(loop, raft, command);
     loop.execute(publication::attempt);

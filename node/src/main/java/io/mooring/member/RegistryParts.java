@@ -51,7 +51,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/** What the APIs of the registry share between all loops of a member, and their metrics. */
+/** The registry API components that all of a member's event loops share, and their metrics. */
 final class RegistryParts {
 
   private final Catalogue catalogue;
@@ -91,7 +91,9 @@ final class RegistryParts {
             opened.config.catalogue().probedNetworks(),
             ListenAddresses.ports(opened.config),
             () -> core.apply().view().members(),
-            HostResolver.ofSystem()); // so that silent names of instances delay no peer
+            HostResolver
+                .ofSystem()); // separate, so that hung lookups of instance names don't delay peer
+                              // lookups
     this.logins = logins;
     this.budget = new HttpMemory(opened.ledger);
     this.duties = new Duties(opened.info.memberId(), core.raft()::status);
@@ -139,7 +141,8 @@ final class RegistryParts {
   }
 
   /**
-   * A user of etcd's API knows of compaction. One who has turned on a part of the registry may not.
+   * Warns if compaction is disabled on a registry. Users of the etcd API know about compaction, but
+   * someone who has enabled a registry feature may not.
    */
   private void reportEndlessHistory() {
     NodeConfig config = opened.config;
@@ -178,19 +181,19 @@ final class RegistryParts {
     return verticle;
   }
 
-  /** Returns what the APIs over HTTP share on a client loop. */
+  /** Returns the components that the HTTP APIs share on a client event loop. */
   HttpPipeline.Parts pipeline(Loop loop, ServiceFactory.Services own) {
     return new HttpPipeline.Parts(
         loop, own.access(), logins, budget, traffic, new SlowReaders(loop), own.auditor());
   }
 
-  /** Creates what the catalogue's API needs on the loop of a hub. */
+  /** Creates the catalog API's service on a watch hub's event loop. */
   CatalogueService catalogueService(WatchHub hub, ServiceFactory.Services own) {
     return new CatalogueService(
         opened.info, core.raft(), own.access(), services.leaseClient(hub.loop()));
   }
 
-  /** Creates the registrar of a loop, with services of its own. */
+  /** Creates a registrar for an event loop, with its own service instances. */
   private InstanceRegistrar registrar(Loop loop) {
     ServiceFactory.Core own = services.core(loop);
     return new InstanceRegistrar(
@@ -203,7 +206,7 @@ final class RegistryParts {
         services.minTtlSeconds());
   }
 
-  /** Builds what serves the JSON API on a client loop. */
+  /** Builds the JSON API handlers for a client event loop. */
   CatalogueRoutes.Handlers handlers(
       VertxLoop loop,
       CatalogueService service,
@@ -221,7 +224,7 @@ final class RegistryParts {
         new Registrations(loop, catalogue, service, registrar, policy));
   }
 
-  /** Builds what serves the protocols of other registries on a client loop, by their names. */
+  /** Builds the compatibility API servers for a client event loop, keyed by name. */
   Map<String, DialectServer> dialects(
       VertxLoop loop,
       WatchHub hub,

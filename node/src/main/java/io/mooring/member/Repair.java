@@ -58,9 +58,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The start of a marked member, before it opens its store: it gets a sound store, or empties its
- * directory to join anew, or is refused. The package {@code damage} has the states and the rules.
- * Runs on the thread that starts the member, and blocks for as long as no other member can help.
+ * Repairs a member that is marked as corrupt, before startup opens its store. The member either
+ * obtains a healthy store, empties its directory to rejoin, or fails to start. The {@code damage}
+ * package defines the states and rules. Runs on the startup thread, and blocks for as long as no
+ * peer can help.
  */
 final class Repair {
 
@@ -82,15 +83,15 @@ final class Repair {
     this.fatal = fatal;
   }
 
-  /** Whether the data directory has a mark of damage. */
+  /** Whether the data directory has a corruption marker. */
   boolean isDue() {
     return markedFormat() != null;
   }
 
   /**
-   * Returns when the data directory has no mark any more.
+   * Returns once the data directory no longer has a corruption marker.
    *
-   * @throws StartException names the damage, and what an operator can do
+   * @throws StartException describes the corruption and what an operator can do
    */
   void run() {
     for (FormatFile marked = markedFormat(); marked != null; marked = markedFormat()) {
@@ -119,7 +120,10 @@ final class Repair {
     return stored == null || stored.mark() == null ? null : stored;
   }
 
-  /** The repair of one mark, in a locked directory. It may find a graver damage instead. */
+  /**
+   * An attempt to repair one marked corruption in a locked directory. It may instead find more
+   * severe corruption.
+   */
   private final class Attempt implements AutoCloseable {
 
     private final DataDirectory directory;
@@ -129,7 +133,7 @@ final class Repair {
     private final List<String> peerUrls;
     private final RepairNetwork network;
 
-    /** What is open, the newest first. */
+    /** Closes the open resources, newest first. */
     private final Deque<Supplier<Future<?>>> toClose = new ArrayDeque<>();
 
     private volatile Supplier<String> progress = () -> "checking the Raft log";
@@ -147,7 +151,9 @@ final class Repair {
       toClose.push(network::close);
     }
 
-    /** The settings stand in for the record that an earlier release has not written. */
+    /**
+     * The configured initial members cover for a peer list that an earlier release didn't write.
+     */
     private List<String> knownPeerUrls() {
       KnownCluster recorded = KnownClusterFile.PEERS.read(directory.root());
       Set<String> urls = new TreeSet<>(recorded.getPeerUrlsList());
@@ -160,7 +166,7 @@ final class Repair {
       return List.copyOf(urls);
     }
 
-    /** Returns whether the member is to be discarded, so that it joins under a new id. */
+    /** Returns whether the member's data must be discarded, so that it rejoins with a new ID. */
     boolean run() throws IOException {
       Damage.Kind kind = mark.damage().kind();
       String refusal =
@@ -190,7 +196,7 @@ final class Repair {
               ? DataDirectory.refuse(directory.root(), String.valueOf(e.getMessage()))
               : e;
         }
-        closeParts().end(); // no store that is still on its way may replace the log
+        closeParts().end(); // a snapshot that is still in transit must not replace the log
         directory.mark(found, mark.foundUnixMs());
       }
       return false;
@@ -239,7 +245,7 @@ final class Repair {
       repair.installed().onComplete(installed::tryComplete, installed::tryFail);
       search(request).onFailure(installed::tryFail);
       EntryId last = await(installed.future());
-      directory.dispute().write(Dispute.NONE); // it was about the replaced store
+      directory.dispute().write(Dispute.NONE); // the mismatch concerned the replaced store
 
       directory.repairs().repaired(mark);
       directory.clearMark();
@@ -268,7 +274,10 @@ final class Repair {
       return outcome;
     }
 
-    /** The finding stays in the log: it may name a key, and these pages need no login. */
+    /**
+     * The details appear only in the server log: they may name a key, and these endpoints require
+     * no credentials.
+     */
     private void listenForProbes() {
       StartProbes probes =
           new StartProbes(
@@ -278,7 +287,7 @@ final class Repair {
       toClose.push(OpenedMember.listenForMonitors(loops.peer(), config, tls, probes)::close);
     }
 
-    /** Waits for a step, unless the member fails or its host closes it. */
+    /** Waits for a step, unless the member fails or its host closes it first. */
     private <T> T await(Future<T> step) {
       Promise<T> ended = Promise.promise();
       fatal.or(step).onComplete(ended::tryComplete, ended::tryFail);

@@ -16,22 +16,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a start whether the runs before it give a reason to distrust the store. The file {@code
- * RUNNING} of the data directory exists from a start to a clean stop:
+ * Tells startup whether previous runs give a reason to distrust the store. The {@code RUNNING} file
+ * in the data directory exists from startup until a clean shutdown:
  *
  * <pre>
- *   process id | runs in a row that have verified nothing | working directory
+ *   process ID | consecutive runs without a complete verification | working directory
  * </pre>
  *
- * <p>A crash in native code differs from a kill only by the JVM's error report. A failed native
- * assertion leaves none, and a new container has lost it, so repeated deaths count as a crash, too.
- * The file is a hint: it is not synced, and no failure to use it stops a member. All methods block.
+ * <p>Only the JVM's error report distinguishes a native crash from a kill. A failed native
+ * assertion leaves no report, and a new container has lost it, so repeated unclean exits also count
+ * as a crash. The file is only a hint: it is not synced, and I/O errors on it never stop a member.
+ * All methods block.
  */
 final class RunRecord {
 
   private static final Logger LOG = LoggerFactory.getLogger(RunRecord.class);
 
-  /** So many runs in a row may die before their first complete verification. */
+  /**
+   * A crash is assumed once this many consecutive runs exit uncleanly without completing
+   * verification.
+   */
   static final int MAX_UNVERIFIED_RUNS = 3;
 
   private static final Pattern LINE = Pattern.compile("([0-9]{1,18}) ([0-9]{1,9}) (.+)\n");
@@ -40,14 +44,16 @@ final class RunRecord {
 
   private final Path file;
 
-  /** Until then the file describes an earlier run, which a start that fails must not forget. */
+  /**
+   * Until this run writes the file, it describes an earlier run, and a failed startup must keep it.
+   */
   private volatile boolean written;
 
   RunRecord(Path root) {
     file = DataFile.RUNNING.in(root);
   }
 
-  /** Returns why the last run may have crashed in native code, or null. */
+  /** Returns the reason to suspect that the previous run crashed in native code, or null. */
   @Nullable String suspectedCrash() {
     Matcher last = read();
     if (!last.matches()) {
@@ -85,7 +91,7 @@ final class RunRecord {
     }
   }
 
-  /** Where a JVM with the options of this one tries to write its report. */
+  /** Returns the paths at which a JVM with this one's options tries to write its error report. */
   private static List<String> reportNames() {
     List<String> names = new ArrayList<>(List.of(DEFAULT_REPORT, "/tmp/" + DEFAULT_REPORT));
     for (String option : ManagementFactory.getRuntimeMXBean().getInputArguments()) {

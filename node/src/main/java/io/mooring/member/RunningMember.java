@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member that serves, as {@link MemberStart} has made it. A process may run any number of them.
- * One thread starts and closes a member; it must not be an event loop, since both calls block.
+ * A member that {@link MemberStart} has started and that is serving. A process may run any number
+ * of them. One thread starts and closes a member. It must not be an event loop, because both calls
+ * block.
  */
 public final class RunningMember implements AutoCloseable {
 
@@ -49,29 +50,31 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /**
-   * Starts a member and waits until it serves.
+   * Starts a member and waits until it is serving.
    *
-   * @param fatal called when the member has failed and cannot go on; {@link #close} is still needed
-   * @throws StartException when the member cannot start; nothing is left open
+   * @param fatal called when the member has failed and cannot continue; {@link #close} must still
+   *     be called
+   * @throws StartException if the member cannot start; nothing is left open
    */
   public static RunningMember start(NodeConfig config, FatalHandler fatal) {
     return start(config, fatal, abort -> {}, () -> {});
   }
 
   /**
-   * Starts a member, and reports once its addresses and its data directory are known to be usable.
+   * Starts a member, with a callback for when its addresses and data directory are known to be
+   * usable.
    *
-   * @param checked called once on this thread, before the log is replayed and before the member
-   *     waits for a quorum. Its argument aborts the start, which then throws; any thread may run it
-   * @param removed called once, on an event loop, when the cluster has removed this member; the
-   *     member is then of no use and should be closed
+   * @param checked called once on this thread, before the member replays its Raft log or waits for
+   *     a quorum. Running its argument, from any thread, aborts startup and makes this method throw
+   * @param removed called once, on an event loop, when this member is removed from the cluster; the
+   *     member is then unusable and should be closed
    */
   public static RunningMember start(
       NodeConfig config, FatalHandler fatal, Consumer<Runnable> checked, Runnable removed) {
     return start(config, fatal, checked, removed, Hooks.NONE);
   }
 
-  /** Starts a member as the method above does, for a program that takes part in the start. */
+  /** Like the previous overload, but with hooks that let the host take part in startup. */
   public static RunningMember start(
       NodeConfig config,
       FatalHandler fatal,
@@ -86,7 +89,7 @@ public final class RunningMember implements AutoCloseable {
     return core;
   }
 
-  /** Null if the member does not answer DNS. */
+  /** Returns the DNS server, or null if DNS is disabled. */
   public @Nullable DnsServer dns() {
     return dns;
   }
@@ -96,7 +99,7 @@ public final class RunningMember implements AutoCloseable {
     return registry.roundsOfProbes(core.loops().caller());
   }
 
-  /** As {@link ReplicaTasks#settled}, and also for health checks. */
+  /** Like {@link ReplicaTasks#settled}, but also waits for health checks. */
   public Future<Boolean> settled() {
     Loop caller = core.loops().caller();
     return registry
@@ -105,13 +108,13 @@ public final class RunningMember implements AutoCloseable {
         .compose(led -> led ? registry.settled(caller).map(true) : Future.succeededFuture(false));
   }
 
-  /** Returns whether the member is deleting very many keys. */
+  /** Returns whether a large delete is running. */
   public boolean deletesInBackground() {
     return core.apply().meter().largeDeleteRunning();
   }
 
   /**
-   * The bound client ports, in the order of the listen addresses; those for HTTP alone come last.
+   * Returns the bound client ports in the order of the listen addresses, with HTTP-only ports last.
    */
   public List<Integer> clientPorts() {
     return clientPorts;
@@ -120,15 +123,15 @@ public final class RunningMember implements AutoCloseable {
   /**
    * Stops the member in the order that {@link MemberStart} describes. A second call has no effect.
    *
-   * @throws RuntimeException the first failure, with the others as suppressed exceptions; all the
-   *     rest is closed nevertheless
+   * @throws RuntimeException the first failure, with the others as suppressed exceptions; the
+   *     remaining components are still closed
    */
   @Override
   public void close() {
     stop(this::transferLeadership);
   }
 
-  /** Stops the member as clients and other members see a process die: connections just end. */
+  /** Stops the member abruptly. Clients and peers see their connections drop, as in a crash. */
   void kill() {
     core.loops().connections().closeAll();
     core.abort();
@@ -142,7 +145,7 @@ public final class RunningMember implements AutoCloseable {
     }
   }
 
-  /** Like etcd, the member stops even if this fails. */
+  /** As in etcd, shutdown continues even if the transfer fails. */
   private void transferLeadership() {
     OpenedMember opened = core.opened;
     try {

@@ -32,15 +32,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds what a start would refuse in the files that its settings name, by the checks of the start.
- * It changes no file, and opens no port. Blocks.
+ * Runs the startup checks on the files that the settings refer to, without modifying any file or
+ * opening any port. Blocks.
  *
- * @param refusals takes each reason for which a start fails
- * @param doubts takes what cannot be decided here
+ * @param refusals receives each reason why startup would fail
+ * @param doubts receives possible problems that cannot be confirmed here
  */
 public record StartCheck(NodeConfig config, Consumer<String> refusals, Consumer<String> doubts) {
 
-  /** Checks certificates, the keys of tokens, and access to the audit log and the data. */
+  /** Checks the certificates, the token keys, and access to the audit log and data directory. */
   public void checkFiles() {
     checkTls(config.tls().clients());
     checkTls(config.tls().peers());
@@ -86,8 +86,9 @@ public record StartCheck(NodeConfig config, Consumer<String> refusals, Consumer<
   }
 
   /**
-   * A pipeline checks settings whose files are on another machine, or belong to another user. So a
-   * fault is certain only in a file that was read, or for the user who has the data directory.
+   * A CI pipeline may check settings whose files are on another machine or belong to another user.
+   * A problem is therefore certain only if the file is readable, or the current user can write to
+   * the data directory.
    */
   private void reportFile(String fault, @Nullable Path file) {
     if (Files.isWritable(config.dataDir()) || (file != null && Files.isReadable(file))) {
@@ -98,9 +99,9 @@ public record StartCheck(NodeConfig config, Consumer<String> refusals, Consumer<
   }
 
   /**
-   * Checks what the data directory holds.
+   * Checks the contents of the data directory.
    *
-   * @param stored its format; null before the first start
+   * @param stored the directory's format, or null before the first startup
    */
   public void checkData(@Nullable FormatFile stored, Engines engines) {
     try {
@@ -138,7 +139,7 @@ public record StartCheck(NodeConfig config, Consumer<String> refusals, Consumer<
   private static void checkConversion(
       EngineGenerations stores, ConfiguredEngine held, EngineProvider target) throws IOException {
     Path files = stores.live();
-    // The conversion of a start also refuses a damaged store.
+    // Verify the store, because the real conversion rejects a corrupt one too.
     try (MvccEngine store =
         held.openVerified(EngineConfig.of(files, failure -> {}, new PinRegistry()), () -> {})) {
       new ConversionCapacity(

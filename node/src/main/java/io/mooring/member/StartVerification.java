@@ -22,15 +22,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the store of a starting member, and verifies it before it serves: a small store always, a
- * large one after a crash in native code and on {@link #request}. The scrubber verifies any other
- * in the background. All methods block.
+ * Opens the store at startup and decides whether to verify it before the member serves. A small
+ * store is always verified. A large one is verified after a native crash or on {@link #request},
+ * and otherwise by the scrubber in the background. All methods block.
  */
 final class StartVerification {
 
   private static final Logger LOG = LoggerFactory.getLogger(StartVerification.class);
 
-  /** A store whose files have up to this size is verified at each start. */
+  /** A store whose files total at most this size is verified on every startup. */
   static final long SMALL_STORE_BYTES = 64L << 20;
 
   private final Path root;
@@ -39,9 +39,9 @@ final class StartVerification {
   private boolean verified;
 
   /**
-   * Prepares the start of a locked data directory.
+   * Creates the verifier for a locked data directory.
    *
-   * @param closing whether the start is no longer wanted
+   * @param closing whether startup should be aborted
    */
   StartVerification(Path root, BooleanSupplier closing) {
     this.root = root;
@@ -49,7 +49,7 @@ final class StartVerification {
     this.runs = new RunRecord(root);
   }
 
-  /** Makes the next start of a data directory verify all of its store. Any thread; never throws. */
+  /** Makes the next startup verify the directory's entire store. Thread-safe; never throws. */
   static void request(Path root) {
     try {
       if (!Files.exists(DataFile.VERIFY.in(root))) {
@@ -61,12 +61,12 @@ final class StartVerification {
   }
 
   /**
-   * Opens the store, and verifies it if that is due.
+   * Opens the store, and verifies it if necessary.
    *
-   * @param fileBytes size of its files
-   * @param listenForProbes listens on the metrics URLs, while a large store is verified
-   * @throws EngineException of kind {@code CORRUPT} if it is damaged. It is closed then, and its
-   *     listener has not been told
+   * @param fileBytes the size of the store's files
+   * @param listenForProbes opens the metrics URLs while a large store is being verified
+   * @throws EngineException of kind {@code CORRUPT} if the store is corrupt. The store is then
+   *     closed, and its listener has not been notified
    */
   MvccEngine open(
       ConfiguredEngine engine,
@@ -89,7 +89,7 @@ final class StartVerification {
         if (e.kind() != EngineException.Kind.IO) {
           throw e;
         }
-        reason = e.getMessage(); // a page that was not checked can cause any error
+        reason = e.getMessage(); // an unverified page can cause any kind of error
       }
     }
     LOG.warn("verifying the entire store before serving requests: {}", reason);
@@ -102,7 +102,7 @@ final class StartVerification {
     }
   }
 
-  /** Opens the store and verifies it, whatever its size. It throws as {@link #open} does. */
+  /** Opens and verifies the store regardless of its size. Throws like {@link #open}. */
   MvccEngine openVerified(ConfiguredEngine engine, EngineConfig config) throws IOException {
     MvccEngine opened = engine.openVerified(config, this::checkWanted);
     verified = true;
@@ -116,17 +116,20 @@ final class StartVerification {
     return opened;
   }
 
-  /** Leaves all further verifications to the scrubber. */
+  /** Leaves all further verification to the scrubber. */
   void handOver(Scrubber scrubber) {
     scrubber.start(verified, runs::verified);
   }
 
-  /** Records that the store was closed, and the process has not crashed. */
+  /** Records that the store was closed without a crash. */
   void stopped() {
     runs.stopped();
   }
 
-  /** Where a mapped file is as large as its map, only the open engine knows that it is small. */
+  /**
+   * Some platforms extend a mapped file to the size of the mapping, so only the open engine can
+   * tell that the store is small.
+   */
   private static void checkLargeFiles(MvccEngine opened) {
     if (OperatingSystem.EXTENDS_MAPPED_FILES && opened.stats().diskBytes() <= SMALL_STORE_BYTES) {
       StoreVerifier.verify(opened);

@@ -45,9 +45,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the data directory, the engine and the log, and makes a {@link MemberStorage} of them. They
- * are opened together, since each must fit the others: the engine must not be ahead of the log, for
- * example. It closes what it has opened if a step fails.
+ * Opens the data directory, the engine and the Raft log, and combines them into a {@link
+ * MemberStorage}. They are opened together because they must be consistent: for example, the engine
+ * must not be ahead of the log. If a step fails, everything opened so far is closed.
  */
 final class StorageStart {
 
@@ -61,14 +61,14 @@ final class StorageStart {
   private final StartVerification verification;
   private final PinRegistry pins = new PinRegistry();
 
-  // What a failure must close.
+  // Must be closed on failure.
   private @Nullable MvccEngine openEngine;
   private @Nullable SegmentLog openLog;
 
-  /** An engine and a log that fit each other. */
+  /** An engine and a Raft log that are consistent with each other. */
   private record Store(MvccEngine engine, SegmentLog log) {}
 
-  /** Opens the data directory, which holds a store of the engine {@code held}. */
+  /** Opens the data directory, whose existing store belongs to the {@code held} engine. */
   private StorageStart(
       NodeConfig config,
       Host host,
@@ -90,16 +90,16 @@ final class StorageStart {
   }
 
   /**
-   * Opens directory, engine and log, and checks that they belong together. If the settings name
-   * another engine than the directory holds, the store is converted.
+   * Opens the data directory, engine and Raft log, and checks that they are consistent. If the
+   * configured engine differs from the directory's, the store is converted.
    *
-   * @param discovery finds the other members at a first start, if the settings ask for it
-   * @param probe asks other members at a first start
-   * @param automatic takes the place of both with initial-cluster-state auto
-   * @param listenForProbes listens on the metrics URLs, during a conversion
-   * @param files the thread that prepares segments of the log
-   * @param fatal called when the engine fails in the background; it also records damage
-   * @throws StartException names the file or setting that cannot be used; nothing is left open
+   * @param discovery finds the other members on first startup, if discovery is configured
+   * @param probe queries the other members on first startup
+   * @param automatic replaces both of those if initial-cluster-state is auto or join
+   * @param listenForProbes opens the metrics URLs during a conversion or a long verification
+   * @param files the thread that preallocates Raft log segments
+   * @param fatal called when the engine fails in the background; also records corruption
+   * @throws StartException if a file or setting is unusable, which it names; nothing is left open
    */
   static MemberStorage open(
       NodeConfig given,
@@ -123,7 +123,8 @@ final class StorageStart {
                 .engine()
             : configured;
 
-    // Only a first start takes the identity from the settings; later the directory has it.
+    // The identity comes from the settings only on first startup, and from the directory after
+    // that.
     Identity owner = stored == null ? null : stored.identity();
     NodeConfig config = owner == null ? discovery.apply(given) : given;
     Bootstrap bootstrap;
@@ -199,13 +200,13 @@ final class StorageStart {
       throws IOException {
     FileStore logFiles = settleFiles();
     EngineConfig engineConfig = engineConfig(directory.engines().liveBytes());
-    // A store that is too large to be loaded is converted from its files.
+    // A store that is too large to load is converted directly from its files.
     TransferSource source =
         held.provider() instanceof TransferSource.Provider saved
             ? saved.oversizedStore(engineConfig)
             : null;
     if (source == null) {
-      openEngine = verification.openVerified(held, engineConfig); // damage must not be copied
+      openEngine = verification.openVerified(held, engineConfig); // never copy corrupt data
       source = EngineConversion.sourceOf(openEngine);
     }
     SegmentLog log = openLog(logFiles, source.state(), files);
@@ -215,7 +216,7 @@ final class StorageStart {
     return new Store(converted, log);
   }
 
-  /** Decides which engine directory is the live one, and returns the files of the log. */
+  /** Determines which engine directory is live, and returns the Raft log's file store. */
   private FileStore settleFiles() throws IOException {
     if (directory.format().mark() != null) {
       throw DataDirectory.refuse(
@@ -256,10 +257,10 @@ final class StorageStart {
   }
 
   /**
-   * Writes the first entries of a new cluster, or checks that the data may rejoin its cluster.
+   * Writes a new cluster's first entries, or checks that existing data may rejoin its cluster.
    *
-   * @param owner null at a first start
-   * @return whether this start has forced a new cluster
+   * @param owner null on first startup
+   * @return whether this startup forced a new cluster
    */
   private boolean establishCluster(
       Store store, Bootstrap bootstrap, @Nullable Identity owner, DirectoryFile file)
@@ -295,7 +296,10 @@ final class StorageStart {
     directories.started(CopyCheck.location(config), config.rules().forceNewCluster(), forced);
   }
 
-  /** Returns the error of the start. A member without entries also discards its identity. */
+  /**
+   * Closes everything and returns the startup error. A member with no entries also discards its
+   * identity.
+   */
   private RuntimeException closeAsRemoved(AutoBootstrap.RemovedException removed) {
     boolean empty = openLog != null && openLog.last().index() == 0;
     close();

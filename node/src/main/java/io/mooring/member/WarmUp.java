@@ -9,19 +9,20 @@ import io.vertx.core.json.Json;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Loads on a second thread what the first start in a JVM needs late and what takes long to load:
- * native libraries, the descriptors of the API, and the libraries for metrics and JSON. Netty is
- * not among them: its classes initialize each other, which two threads could do into a deadlock.
+ * Preloads, on a background thread, the slow-loading parts that a JVM's first startup doesn't need
+ * until later: native libraries, the API's protobuf descriptors, and the metrics and JSON
+ * libraries. Netty is excluded, because its classes initialize each other and two threads could
+ * deadlock.
  */
 public final class WarmUp {
 
   private WarmUp() {}
 
   /**
-   * Starts the thread, which ends by itself.
+   * Starts the thread, which exits when it is done.
    *
-   * @param logging completes when loggers may be created; SLF4J drops lines while another thread
-   *     initializes it
+   * @param logging completes when loggers may be created; SLF4J drops messages while another thread
+   *     is initializing it
    */
   public static Thread begin(String engine, String threadName, CompletableFuture<?> logging) {
     Thread thread = Threads.daemon(threadName, () -> load(engine, logging));
@@ -39,7 +40,7 @@ public final class WarmUp {
       Check.present(Json.CODEC, "no codec for JSON");
       Check.that(!EtcdApi.METHODS.isEmpty(), "an API without methods");
     } catch (RuntimeException | LinkageError e) {
-      // The start fails in the same way, and reports it.
+      // Startup will hit the same failure and report it.
     }
   }
 }

@@ -15,26 +15,26 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sending end of a stream of Raft messages, whichever member has opened its connection: the
- * greeting, then messages, requests and pings. {@link PeerReceiver} is the other end. Confined to
- * the raft loop.
+ * The sending end of a Raft stream, regardless of which member opened the connection. It sends the
+ * greeting, followed by messages, requests and pings. {@link PeerReceiver} is the receiving end.
+ * Confined to the Raft event loop.
  */
 final class OutgoingStream implements FrameChannel.Listener {
 
-  /** Receives the events of a stream that has been welcomed. */
+  /** Receives a stream's events after the peer has accepted the greeting. */
   interface Owner {
 
-    /** Reports that the stream is no longer full. */
+    /** Called when the stream becomes writable again. */
     void drained();
 
-    /** Reports that one more ping interval has passed. */
+    /** Called once per ping interval. */
     void pinged();
 
-    /** Reports the end of the stream, unless its owner has closed it. */
+    /** Called when the stream closes, unless the owner closed it. */
     void broken(Throwable cause);
   }
 
-  /** One of the two members has rejected the other. The reason has been logged. */
+  /** One of the two members rejected the other. The reason has already been logged. */
   static final class RefusedException extends Exception {
 
     private static final long serialVersionUID = 1;
@@ -52,8 +52,9 @@ final class OutgoingStream implements FrameChannel.Listener {
   }
 
   /**
-   * The stream is congested while more than this may not have arrived. Socket buffers accept
-   * megabytes, so a writable channel does not show that. This much takes 0.5 s at 1 Mbit/s.
+   * The stream is congested while more than this many bytes are not known to be delivered. Channel
+   * writability doesn't reveal congestion, because socket buffers accept megabytes. This amount
+   * takes 0.5 s to send at 1 Mbit/s.
    */
   private static final int CONGESTED_BYTES = 64 << 10;
 
@@ -83,7 +84,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   private long pingNs;
   private long pingOffset;
 
-  /** The directory ids that the other member has got on this stream. */
+  /** The directory IDs last sent on this stream. */
   private DirectoryIds shown = DirectoryIds.getDefaultInstance();
 
   private OutgoingStream(PeerNetwork network, long memberId, String route, FrameChannel channel) {
@@ -99,10 +100,11 @@ final class OutgoingStream implements FrameChannel.Listener {
   }
 
   /**
-   * Greets a member.
+   * Sends the greeting that opens a stream to a member.
    *
-   * @param route how the member is reached, for the log: "at URL"
-   * @return completes at the welcome; its listener calls {@link #start} or {@link #close} at once
+   * @param route how the member is reached, for log messages, such as "at URL"
+   * @return completes when the welcome arrives; the callback must immediately call {@link #start}
+   *     or {@link #close}
    */
   static Future<OutgoingStream> greet(
       PeerNetwork network, long memberId, String route, FrameChannel channel) {
@@ -115,10 +117,10 @@ final class OutgoingStream implements FrameChannel.Listener {
     return stream.welcomed.future();
   }
 
-  /** Begins to ping, and to report events. */
+  /** Starts sending pings and reporting events to the owner. */
   void start(Owner newOwner) {
     owner = newOwner;
-    writePing(); // so that the other member knows this one's capacity before any message
+    writePing(); // so that the peer learns this member's capacity before any message
     loop.timer(config.pingIntervalNs(), this::ping);
   }
 
@@ -126,7 +128,7 @@ final class OutgoingStream implements FrameChannel.Listener {
     return route;
   }
 
-  /** Version of the other member's program. */
+  /** Returns the peer's Mooring version. */
   String version() {
     return version;
   }
@@ -153,7 +155,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   /**
    * Sends a request, unless the stream is full.
    *
-   * @param response is completed if this returns true
+   * @param response completed later if this method returns true
    */
   boolean tryRequest(ByteString payload, long timeoutNs, Promise<Optional<ByteString>> response) {
     if (channel.isFull() || requests.isFull()) {
@@ -181,7 +183,7 @@ final class OutgoingStream implements FrameChannel.Listener {
     requests.failAll();
   }
 
-  /** Closes the stream after the messages that are on their way have had time to arrive. */
+  /** Closes the stream after giving in-flight messages time to arrive. */
   void retire() {
     closed = true;
     channel.closeAfter(config.connectTimeoutNs());
@@ -231,7 +233,7 @@ final class OutgoingStream implements FrameChannel.Listener {
     }
   }
 
-  /** An open stream is refused, too, when this member has been removed or replaced. */
+  /** A rejection can also arrive on an open stream, if this member was removed or replaced. */
   private void welcome(PeerWelcome welcome) {
     if (welcome.getRefusal() == PeerWelcome.Refusal.NONE) {
       if (ReleaseCheck.isTooOld(welcome)) {
@@ -270,8 +272,8 @@ final class OutgoingStream implements FrameChannel.Listener {
   }
 
   /**
-   * A connection whose other end vanished still accepts what is written to it, and after a
-   * partition TCP may wait for minutes before it retransmits. Pings detect this.
+   * Pings detect a dead connection. Writes still succeed after the peer has disappeared, and after
+   * a partition TCP may wait for minutes before retransmitting.
    */
   private void ping() {
     Owner current = owner;

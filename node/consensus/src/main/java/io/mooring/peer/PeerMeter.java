@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 
-/** Counters and times of the traffic with one other member, for metrics. Any thread. */
+/** Traffic metrics for one peer. Thread-safe. */
 public final class PeerMeter {
 
   private static final long FIRST_ROUND_TRIP_BOUND_NS = 100_000;
@@ -18,23 +18,25 @@ public final class PeerMeter {
   /** Raft messages dropped because the stream was down or its outbox full. */
   public final LongAdder sentFailures = new LongAdder();
 
-  /** Approximate bytes of the Raft messages received. */
+  /** Approximate size of the Raft messages received, in bytes. */
   public final LongAdder receivedBytes = new LongAdder();
 
-  /** Received messages that were dropped: malformed, for another member, or the inbox was full. */
+  /**
+   * Incoming messages dropped because they were malformed or misaddressed, or the inbox was full.
+   */
   public final LongAdder receivedFailures = new LongAdder();
 
   /** Number of times that an open stream broke. */
   public final LongAdder disconnects = new LongAdder();
 
-  /** Round trips of pings. */
+  /** Ping round-trip times. */
   public final Histogram roundTripsNs =
       Histogram.doubling(FIRST_ROUND_TRIP_BOUND_NS, ROUND_TRIP_BOUNDS);
 
-  /** Snapshots sent to the member. */
+  /** Raft snapshots sent to the member. */
   public final SnapshotMeter snapshotsSent = new SnapshotMeter();
 
-  /** Snapshots received from the member. */
+  /** Raft snapshots received from the member. */
   public final SnapshotMeter snapshotsReceived = new SnapshotMeter();
 
   private final BooleanSupplier active;
@@ -43,12 +45,12 @@ public final class PeerMeter {
     this.active = active;
   }
 
-  /** Whether messages travel to the member and back. */
+  /** Whether the streams in both directions are up. */
   public boolean isActive() {
     return active.getAsBoolean();
   }
 
-  /** Counters and times of whole snapshots in one direction. Any thread. */
+  /** Metrics for Raft snapshot transfers in one direction. Thread-safe. */
   public static final class SnapshotMeter {
 
     private static final long FIRST_DURATION_BOUND_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -59,13 +61,13 @@ public final class PeerMeter {
     /** Transfers whose snapshot was installed. */
     public final LongAdder succeeded = new LongAdder();
 
-    /** Transfers that were refused, broke off, or were canceled. */
+    /** Transfers that were rejected, interrupted or canceled. */
     public final LongAdder failed = new LongAdder();
 
-    /** Bytes of all transfers, failed ones included. */
+    /** Total bytes transferred, including failed transfers. */
     public final LongAdder bytes = new LongAdder();
 
-    /** Durations of successful transfers, until the snapshot was installed. */
+    /** Durations of successful transfers, including installation. */
     public final Histogram durationsNs =
         Histogram.doubling(FIRST_DURATION_BOUND_NS, DURATION_BOUNDS);
 
@@ -73,16 +75,16 @@ public final class PeerMeter {
 
     SnapshotMeter() {}
 
-    /** Counts the start of a transfer; {@link #ended} follows. */
+    /** Records the start of a transfer. Must be followed by {@link #ended}. */
     void started() {
       bytesBeforeLatest = bytes.sum();
       inFlight.incrementAndGet();
     }
 
     /**
-     * Counts the end of a transfer.
+     * Records the end of a transfer.
      *
-     * @param installed whether the receiver has installed the snapshot
+     * @param installed whether the receiver installed the snapshot
      */
     void ended(boolean installed, long tookNs) {
       inFlight.decrementAndGet();
@@ -99,9 +101,9 @@ public final class PeerMeter {
       return inFlight.get();
     }
 
-    /** Bytes since the latest transfer began. */
+    /** Bytes transferred since the latest transfer started. */
     public long latestBytes() {
-      long before = bytesBeforeLatest; // first, so that the difference is never negative
+      long before = bytesBeforeLatest; // read first, so that the difference is never negative
       return bytes.sum() - before;
     }
   }

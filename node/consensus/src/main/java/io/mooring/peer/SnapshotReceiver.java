@@ -13,10 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives a snapshot of another member's state: a header, then chunks. It requests a chunk only
- * when the one before is loaded, so that a slow disk slows the sender down instead of filling the
- * heap. It acknowledges each chunk but the last, see {@link ChunkWindow}. Confined to the peer
- * loop.
+ * Receives a Raft snapshot from another member: a header followed by chunks. It fetches a chunk
+ * only after loading the previous one, so a slow disk applies backpressure to the sender instead of
+ * filling the heap. It acknowledges every chunk except the last; see {@link ChunkWindow}. Confined
+ * to the peer event loop.
  */
 final class SnapshotReceiver {
 
@@ -27,7 +27,7 @@ final class SnapshotReceiver {
   private final GrpcServerRequest<TransferFrame, TransferAnswer> request;
   private final SnapshotSink sink;
 
-  /** Expires when the sender has vanished: it pings for as long as it lives. */
+  /** Expires if the sender disappears. A live sender keeps pinging. */
   private final LivenessTimer liveness;
 
   /** The snapshot and its meter; null before the header. */
@@ -134,7 +134,10 @@ final class SnapshotReceiver {
     request.fetch(1);
   }
 
-  /** A repair takes no snapshot of Raft, whose sender has not compared the two histories. */
+  /**
+   * A repair rejects regular Raft snapshots, because their sender has not compared the two members'
+   * histories.
+   */
   private boolean isExpected(Message.InstallSnapshot snapshot) {
     return network.isRepairing()
         ? snapshot.term() == PeerNetwork.REPAIR_TERM
@@ -182,7 +185,7 @@ final class SnapshotReceiver {
     }
   }
 
-  /** Called for the frame after the last chunk, and at the end of the stream. */
+  /** Called for the end frame that follows the last chunk, and when the stream ends. */
   private void senderFinished() {
     if (!complete) {
       refuse(Refusal.MALFORMED, "the stream ended before the last chunk");

@@ -25,21 +25,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends snapshots of this member's state to other members: at most one to each, {@link
- * #MAX_RUNNING} at a time, the others wait in a queue. Confined to the peer loop.
+ * Sends Raft snapshots to other members: at most one per member and {@link #MAX_RUNNING}
+ * concurrently, with the rest queued. Confined to the peer event loop.
  *
- * <p>Raft requests a new snapshot with the next heartbeat after one has ended. The end of a failed
- * transfer is therefore reported after a delay that doubles with each failure; otherwise a member
- * whose disk is full would receive snapshots all the time.
+ * <p>When a transfer ends, Raft requests a new snapshot on the next heartbeat. A failure is
+ * therefore reported after a delay that doubles each time. Otherwise a member with a full disk
+ * would be sent snapshots continuously.
  */
 final class SnapshotSender {
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
 
-  /** Each transfer keeps an engine snapshot open and uses a share of disk and network. */
+  /** Each transfer keeps an engine snapshot open and consumes disk and network bandwidth. */
   static final int MAX_RUNNING = 2;
 
-  /** Longest delay after failures, as a multiple of the link timeout: 32 s in production. */
+  /** The maximum backoff, as a multiple of the link timeout: 32 s with the default settings. */
   private static final int MAX_DELAY_FACTOR = 16;
 
   private static final int STREAM_QUEUE_BYTES = 1 << 20;
@@ -52,15 +52,15 @@ final class SnapshotSender {
   private final ArrayDeque<Request> waiting = new ArrayDeque<>();
   private final Map<Long, Transfer> running = new HashMap<>();
 
-  /** Failed requests whose end has not been reported yet. */
+  /** Failed requests whose {@code ended} callback has not run yet. */
   private final Map<Long, Request> failed = new HashMap<>();
 
-  /** Delays of the members whose last transfer failed. */
+  /** The backoff for each member whose last transfer failed. */
   private final Map<Long, Backoff> backoffs = new HashMap<>();
 
   private boolean closed;
 
-  /** A snapshot that Raft or a repair has requested. There is at most one for each member. */
+  /** A snapshot requested by Raft or for a repair. There is at most one per member. */
   private record Request(
       long memberId, long term, List<URI> urls, SnapshotSource source, Runnable ended) {}
 
@@ -78,14 +78,15 @@ final class SnapshotSender {
       ended.run();
       return;
     }
-    // An earlier request belongs to an earlier term, or the member no longer needs its snapshot.
+    // Any earlier request is from an earlier term, or the member no longer needs that snapshot.
     cancel(memberId, "superseded by a newer snapshot");
     waiting.add(new Request(memberId, term, urls, source, ended));
     startWaiting();
   }
 
   /**
-   * See {@link PeerNetwork#sendForRepair}. It replaces no transfer, since Raft may wait for that.
+   * See {@link PeerNetwork#sendForRepair}. Never supersedes a transfer, because Raft may be waiting
+   * for it.
    */
   boolean sendForRepair(long memberId, SnapshotSource source) {
     if (!isSending(memberId) && !failed.containsKey(memberId)) {
@@ -99,7 +100,7 @@ final class SnapshotSender {
         || waiting.stream().anyMatch(request -> request.memberId == memberId);
   }
 
-  /** Cancels the transfers to all other members than these. */
+  /** Cancels the transfers to all members except the given ones. */
   void retainMembers(Set<Long> members) {
     Set<Long> removed = new HashSet<>(running.keySet());
     waiting.forEach(request -> removed.add(request.memberId));
@@ -110,7 +111,7 @@ final class SnapshotSender {
     startWaiting();
   }
 
-  /** Cancels all transfers without reporting their end: Raft no longer waits for them. */
+  /** Cancels all transfers without running their callbacks, since Raft no longer waits for them. */
   void cancelAll(String reason) {
     waiting.clear();
     failed.clear();
@@ -168,9 +169,9 @@ final class SnapshotSender {
   }
 
   /**
-   * One transfer. It has a connection of its own, because heartbeats must not wait behind it. When
-   * the connection breaks, the transfer opens another one with each ping interval and continues at
-   * the first chunk that is not acknowledged. It gives up after the stall timeout.
+   * One snapshot transfer. It uses its own connection, so that heartbeats never wait behind it. If
+   * the connection breaks, the transfer reconnects once per ping interval and resumes at the first
+   * unacknowledged chunk. It gives up after the stall timeout.
    */
   private final class Transfer {
 
@@ -180,13 +181,13 @@ final class SnapshotSender {
     private final long id = network.random().nextLong();
     private final ChunkWindow window = new ChunkWindow();
 
-    /** Expires when the receiver takes no more of the snapshot, or cannot be reached again. */
+    /** Expires when the receiver stops accepting chunks, or reconnecting keeps failing. */
     private final LivenessTimer progress =
         new LivenessTimer(config.snapshotStallTimeoutNs(), config.pingIntervalNs());
 
     private SnapshotSource.@Nullable Opened snapshot;
 
-    /** Null between two connections, and after the end. */
+    /** Null between connections and after the transfer ends. */
     private @Nullable Connection connection;
 
     private boolean reading;
@@ -207,7 +208,7 @@ final class SnapshotSender {
       tick();
     }
 
-    /** Stops without reporting the end. */
+    /** Stops the transfer without running its {@code ended} callback. */
     void cancel(String reason) {
       if (!ended) {
         LOG.warn("stopped sending a Raft snapshot to member {}: {}", name, reason);
@@ -232,7 +233,7 @@ final class SnapshotSender {
       }
     }
 
-    /** Takes the snapshot, unless an earlier connection has done so. */
+    /** Opens the snapshot, unless it was already opened for an earlier connection. */
     private Future<SnapshotSource.Opened> openSnapshot() {
       if (snapshot != null) {
         return Future.succeededFuture(snapshot);
@@ -307,12 +308,12 @@ final class SnapshotSender {
       }
     }
 
-    /** One connection of the transfer, with one stream. It ignores all events once it is closed. */
+    /** One connection of the transfer, carrying a single stream. Ignores all events once closed. */
     private final class Connection {
 
       private final PeerClient client = network.newClient(warnings);
 
-      /** Expires when the receiver no longer answers pings. */
+      /** Expires when the receiver stops responding to pings. */
       private final LivenessTimer liveness =
           new LivenessTimer(config.streamTimeoutNs(), config.pingIntervalNs());
 
@@ -385,13 +386,15 @@ final class SnapshotSender {
                 .setFirstChunk(firstChunk);
         write(to, TransferFrame.newBuilder().setHeader(header));
         headerSent = true;
-        // A write may call this handler before its own frame is sent. Without a task of its own,
-        // the next chunk would then precede that frame.
+        // A write can invoke this handler before its own frame is sent. Use a separate task, or the
+        // next chunk would overtake that frame.
         to.drainHandler(ready -> loop.execute(this::sendChunks));
         sendChunks();
       }
 
-      /** Sends what the window has and the connection takes, then reads one more chunk. */
+      /**
+       * Sends the window's chunks until the connection is full, or reads another if none is left.
+       */
       void sendChunks() {
         GrpcClientRequest<TransferFrame, TransferAnswer> to = stream;
         while (to != null && headerSent && !endSent && !isClosed() && !to.writeQueueFull()) {
@@ -402,7 +405,7 @@ final class SnapshotSender {
             write(to, TransferFrame.newBuilder().setChunk(UnsafeByteOperations.unsafeWrap(chunk)));
           } else if (lastChunkRead) {
             endSent = true;
-            // The stream itself stays open until the answer is here.
+            // The stream itself stays open until the response arrives.
             write(to, TransferFrame.newBuilder().setEnd(TransferEnd.getDefaultInstance()))
                 .onSuccess(written -> delivered = true);
           } else {
@@ -434,16 +437,17 @@ final class SnapshotSender {
       }
 
       /**
-       * There is no limit on the time that this member reads its disk, or the receiver installs.
+       * Whether the transfer is waiting for the network or the receiver. Time spent reading the
+       * local disk, or waiting for the receiver to install the snapshot, is not limited.
        */
       boolean isBlocked() {
         if (stream == null) {
-          return window.isResumable(); // the first attempt ends with the connect timeout
+          return window.isResumable(); // the connect timeout limits the first attempt
         }
         return endSent ? !delivered : stream.writeQueueFull() || window.isFull();
       }
 
-      /** Pings detect a vanished receiver, as they do on a {@link PeerLink}. */
+      /** Pings detect a receiver that has disappeared, as they do on a {@link PeerLink}. */
       void ping() {
         if (stream == null) {
           return;

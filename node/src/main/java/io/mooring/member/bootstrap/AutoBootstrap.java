@@ -42,10 +42,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The start of a member with an empty log and {@code initial-cluster-state auto} or {@code join}.
- * It blocks until a {@link ClusterSearch} has found its place, however long that takes. Meanwhile
- * the peer URLs answer other newcomers, and the metrics URLs tell a supervisor that the member
- * lives and is not ready.
+ * Bootstraps a member that has an empty Raft log and {@code initial-cluster-state auto} or {@code
+ * join}. It blocks, with no timeout, until a {@link ClusterSearch} has found a cluster to join or
+ * bootstrap. Meanwhile the peer URLs respond to other joining members, and the metrics URLs tell a
+ * supervisor that the member is alive but not ready.
  */
 public final class AutoBootstrap {
 
@@ -60,7 +60,7 @@ public final class AutoBootstrap {
   private final Tls clientTls;
   private final BooleanSupplier closing;
 
-  /** The id in the data directory was removed from the cluster. */
+  /** The member ID in the data directory has been removed from the cluster. */
   public static final class RemovedException extends StartException {
     private static final long serialVersionUID = 1L;
 
@@ -70,10 +70,10 @@ public final class AutoBootstrap {
   }
 
   /**
-   * Prepares a start.
+   * Prepares the bootstrap.
    *
    * @param files a thread that may block
-   * @param closing whether the host no longer wants the member
+   * @param closing whether the host wants to abort startup
    */
   public AutoBootstrap(
       NodeConfig config,
@@ -91,9 +91,9 @@ public final class AutoBootstrap {
   }
 
   /**
-   * Returns the bootstrap of a first start.
+   * Returns the bootstrap for a first startup.
    *
-   * @throws StartException names the setting and the rule that it breaks
+   * @throws StartException if a setting is invalid; names the setting and the rule
    */
   public Bootstrap begin() {
     Bootstrap.checkAutomatic(config);
@@ -115,10 +115,10 @@ public final class AutoBootstrap {
   }
 
   /**
-   * Returns the bootstrap of a member that has found its place, but was stopped before the leader
-   * sent it any entry.
+   * Returns the bootstrap for a member that found its cluster, but was stopped before it received
+   * any entry from the leader.
    *
-   * @throws RemovedException if the cluster has removed it since
+   * @throws RemovedException if the cluster has since removed the member
    */
   public Bootstrap resume(Identity identity) {
     KnownCluster met = KnownClusterFile.MET.read(config.dataDir());
@@ -128,7 +128,7 @@ public final class AutoBootstrap {
     throw new RemovedException();
   }
 
-  /** Returns the sorted peer URLs of initial-cluster, by name. */
+  /** Returns the sorted peer URLs of each member in initial-cluster, keyed by member name. */
   public static SortedMap<String, List<String>> founders(NodeConfig config) {
     SortedMap<String, List<String>> founders = new TreeMap<>();
     config.cluster().members().forEach((name, urls) -> founders.put(name, PeerUrls.texts(urls)));
@@ -144,7 +144,10 @@ public final class AutoBootstrap {
     return Bootstrap.at(config, place);
   }
 
-  /** If the disk is full, the member knows the cluster at least until it stops. */
+  /**
+   * Persists the discovered cluster. If the disk is full, the member still remembers it until it
+   * stops.
+   */
   private void remember(EmptyDirectory directory, KnownCluster met) {
     files.execute(
         () -> {

@@ -44,16 +44,17 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the data directory of a member out of a database of etcd.
+ * Creates a member's data directory from a backup in etcd's database format.
  *
- * <p>The directory looks as if the member had just installed a snapshot from a leader: the engine
- * has the whole state, and the log begins behind it. So a member that is added to the cluster later
- * gets the restored state as a snapshot, too.
+ * <p>The result looks as if the member had just installed a Raft snapshot: the engine has the
+ * entire state, and the Raft log starts after it. A member that is added later therefore also
+ * receives the restored state as a snapshot.
  *
- * <p>Everything is written to a staging directory, and one rename at the end makes it the member.
- * For a data directory that is absent, the staging directory is beside it and gets its name. One
- * that exists may be a mount point or have an owner of its own, so it stays: the staging directory
- * is inside, and {@code member} moves up. The next restore removes the rest of one that was killed.
+ * <p>Everything is written to a staging directory, which a final rename puts into place. If the
+ * data directory doesn't exist, the staging directory is its sibling and is renamed to it. An
+ * existing data directory may be a mount point or have its own owner, so it is kept: the staging
+ * directory is inside it, and {@code member} is moved up. If a restore is killed, the next one
+ * removes its leftovers.
  */
 public final class BackupRestore {
 
@@ -64,8 +65,8 @@ public final class BackupRestore {
   /**
    * Creates a restore.
    *
-   * @param config name, directory and engine of the member, and its cluster
-   * @param progress called with the number of loaded revisions
+   * @param config the member's name, data directory, engine and cluster
+   * @param progress called with the number of revisions loaded so far
    */
   public BackupRestore(NodeConfig config, Revisions revisions, LongConsumer progress) {
     this.config = config;
@@ -74,18 +75,20 @@ public final class BackupRestore {
   }
 
   /**
-   * What was restored.
+   * The result of a restore.
    *
    * @param directory the new data directory
-   * @param loaded the state, with revision and number of keys
+   * @param loaded describes the state, including its revision and key count
    */
   public record Restored(Path directory, Identity identity, Loaded loaded) {}
 
   /**
-   * Returns whether the member has nothing to restore, since it is no founder. The restored cluster
-   * consists of the founders, and this member joins it as it has joined the old one. Blocks.
+   * Returns whether the member has nothing to restore because it is not an initial member. The
+   * restored cluster consists of the initial members, and this member joins it just as it joined
+   * the old one. Blocks.
    *
-   * @throws StartException if it could not join, since its directory still has data
+   * @throws StartException if the member would be unable to join because its directory still has
+   *     data
    */
   public boolean joinsLater() {
     if (!config.cluster().auto() || config.cluster().members().containsKey(config.name())) {
@@ -103,9 +106,9 @@ public final class BackupRestore {
   /**
    * Restores a member. Blocks.
    *
-   * @param snapshot its hash was checked, if it has one
-   * @param digest of the snapshot; it distinguishes the new cluster from the old one
-   * @throws StartException names what cannot be used; the data directory is as before
+   * @param snapshot the backup file, whose hash, if any, has already been verified
+   * @param digest the backup's digest, which distinguishes the new cluster from the old one
+   * @throws StartException names what is unusable; the data directory is unchanged
    */
   public Restored run(Path snapshot, byte[] digest) {
     Path target = config.dataDir().toAbsolutePath().normalize();
@@ -127,7 +130,8 @@ public final class BackupRestore {
       }
       publish(staging, target, exists);
       FileOps.syncDirectory(parent);
-      // As at a start, this moves the log to wal-dir and puts FORMAT beside the member.
+      // As on startup, this moves the Raft log to wal-dir and puts FORMAT next to the member
+      // folder.
       try (DataDirectory directory = DataDirectory.open(target, format, config.disk().walDir())) {
         directory.seal();
       }
@@ -138,7 +142,10 @@ public final class BackupRestore {
     }
   }
 
-  /** Names the restored state: the database, and the options that change what is loaded from it. */
+  /**
+   * Identifies the restored state by the backup's digest and the options that affect what is
+   * loaded.
+   */
   private String content(byte[] digest) {
     return "/%s/%s/%b"
         .formatted(HexFormat.of().formatHex(digest), revisions.bump(), revisions.markCompacted());
@@ -173,7 +180,7 @@ public final class BackupRestore {
     return FileOps.list(path).isEmpty();
   }
 
-  /** Writes a complete data directory, durably. On failure it is removed. */
+  /** Durably writes a complete data directory, and removes it on failure. */
   private Loaded fill(
       Path staging, ConfiguredEngine engine, Bootstrap bootstrap, BoltReader database)
       throws IOException {
@@ -183,7 +190,7 @@ public final class BackupRestore {
     try (DataDirectory directory = DataDirectory.open(staging, format)) {
       Loaded loaded = load(engine, directory, bootstrap, database);
       beginLog(directory);
-      // The settings may still have force-new-cluster, which must not remove the other members.
+      // The settings may still include force-new-cluster, which must not remove the other members.
       directory.store(
           directory.directories().startedAt(CopyCheck.location(config), PreviousStart.UNKNOWN));
       directory.seal();
@@ -222,7 +229,7 @@ public final class BackupRestore {
         .getMembersList();
   }
 
-  /** Creates a log that begins behind the restored state. */
+  /** Creates a Raft log that starts after the restored state. */
   private static void beginLog(DataDirectory directory) throws IOException {
     Identity identity = directory.format().identity();
     SecureRandom random = new SecureRandom();

@@ -1,5 +1,6 @@
 /**
- * How a member gets its identity and its first log: from flags, DNS, another cluster or a backup.
+ * Determines a member's identity and initial Raft log, from flags, DNS, another cluster or a
+ * backup. Start with {@link io.mooring.member.bootstrap.Bootstrap}.
  *
  * <p>Internal: not a supported API.
  */
