@@ -3,6 +3,7 @@ package io.mooring.backup.bolt;
 import io.mooring.base.Check;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
