@@ -13,9 +13,9 @@ import java.security.MessageDigest;
 import java.util.HexFormat;
 
 /**
- * Checks a file as a whole. {@code snapshot save} appends the SHA-256 of the database, so the file
- * is 32 bytes longer than a number of disk sectors. A database that was copied out of a data
- * directory has no such hash.
+ * Whole-file checks for a backup. {@code snapshot save} appends the database's SHA-256, so the file
+ * size is a multiple of the sector size plus 32 bytes. A database copied from a data directory has
+ * no such hash.
  */
 public final class BackupFile {
 
@@ -26,9 +26,10 @@ public final class BackupFile {
   private BackupFile() {}
 
   /**
-   * Checks that a file is a backup, which may still be damaged.
+   * Checks that a file is a backup, though possibly a corrupt one.
    *
-   * @throws IOException says what else it is, or why it cannot be read; without the file's name
+   * @throws IOException if it is not a backup or cannot be read. The message gives the reason but
+   *     not the file name
    */
   public static void checkIsBackup(Path file) throws IOException {
     String other;
@@ -44,7 +45,7 @@ public final class BackupFile {
     }
   }
 
-  /** Computes the SHA-256 of a database. The hash behind it, if there is one, does not count. */
+  /** Computes the SHA-256 of a database, excluding the trailing hash if there is one. */
   public static byte[] digest(Path file) throws IOException {
     long size = Files.size(file);
     MessageDigest digest = Digests.sha256();
@@ -68,11 +69,11 @@ public final class BackupFile {
   }
 
   /**
-   * Compares the hash at the end of a file with its content.
+   * Verifies the file's trailing hash against its content.
    *
-   * @param computed the {@link #digest} of the file
-   * @throws IOException when there is no hash, or another one; the message names the first damaged
-   *     page, if the damage is visible in one
+   * @param computed the file's {@link #digest}
+   * @throws IOException if the hash is missing or does not match. The message names the first
+   *     corrupt page, if one can be identified
    */
   public static void checkHash(Path file, byte[] computed) throws IOException {
     long size = Files.size(file);

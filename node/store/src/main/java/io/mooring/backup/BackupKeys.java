@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Reads keys out of a backup, without a store. */
+/** Reads keys directly from a backup, without loading it into a store. */
 public final class BackupKeys {
 
   private static final Comparator<ByteString> ORDER =
@@ -24,10 +24,11 @@ public final class BackupKeys {
   private BackupKeys() {}
 
   /**
-   * Returns the keys that exist at the backup's last revision, in order. They must fit the heap.
+   * Returns the keys that exist at the backup's last revision, in key order. They must fit in the
+   * heap.
    *
-   * @param wanted selects keys
-   * @throws IOException also when the file is damaged, or of a later etcd
+   * @param wanted selects the keys to return
+   * @throws IOException if the file is unreadable or corrupt, or was written by a newer etcd
    */
   public static Collection<KeyValue> read(Path file, Predicate<ByteString> wanted)
       throws IOException {
@@ -36,9 +37,10 @@ public final class BackupKeys {
   }
 
   /**
-   * Passes on the keys that exist at the backup's last revision, in order, however many they are.
+   * Visits the keys that exist at the backup's last revision, in key order, even if they do not all
+   * fit in the heap.
    *
-   * @param heapBytes the file is read once for each part of this size
+   * @param heapBytes the memory limit. The file is read once for each batch of keys of this size
    */
   public static void forEach(Path file, long heapBytes, Consumer<KeyValue> each)
       throws IOException {
@@ -56,7 +58,10 @@ public final class BackupKeys {
     BackupFile.checkHash(file, BackupFile.digest(file));
   }
 
-  /** One reading of the file, which keeps the lowest wanted keys that fit, and at least one. */
+  /**
+   * One pass over the file. It keeps the lowest wanted keys that fit in memory, and always at least
+   * one.
+   */
   private static final class Pass {
     private static final int ENTRY_OVERHEAD_BYTES = 200;
 
@@ -64,7 +69,10 @@ public final class BackupKeys {
     private final Predicate<ByteString> wanted;
     private long freeBytes;
 
-    /** The lowest key that did not fit. It only falls, so the kept keys have had all changes. */
+    /**
+     * The lowest key that did not fit. It only decreases, so no change to a retained key has been
+     * skipped.
+     */
     private @Nullable ByteString end;
 
     Pass(Predicate<ByteString> wanted, long heapBytes) {
@@ -75,7 +83,7 @@ public final class BackupKeys {
     Map<ByteString, KeyValue> read(Path file) throws IOException {
       try (BoltReader database = BoltReader.open(file)) {
         Metadata.read(database).checkReadable();
-        // The bucket is in the order of revisions, so the last change of a key wins.
+        // The bucket is in revision order, so the last change to a key wins.
         database.read("key", (revision, value) -> change(StoredRevision.of(revision), value));
       }
       return keys;

@@ -9,20 +9,21 @@ import java.util.Locale;
 import java.util.zip.CRC32C;
 
 /**
- * The status of a snapshot, with the same values as {@code etcdutl snapshot status}.
+ * The status of a backup, with the same values as {@code etcdutl snapshot status}.
  *
- * @param hash CRC-32C of all bucket names, keys and values in order
- * @param revision the newest revision
- * @param totalKey number of keys that exist at that revision. Computed without remembering the
- *     keys; it may be a little too low if etcd was removing compacted revisions at that moment
- * @param totalSize bytes of the database
- * @param version version of etcd's storage, empty if older than 3.6
+ * @param hash the CRC-32C of all bucket names, keys and values, in order
+ * @param revision the latest revision
+ * @param totalKey the number of keys that exist at that revision. It is computed without tracking
+ *     individual keys, so it may be slightly low if etcd was removing compacted revisions when the
+ *     backup was taken
+ * @param totalSize the database size in bytes
+ * @param version etcd's storage version; empty before 3.6
  */
 public record BackupStatus(int hash, long revision, long totalKey, long totalSize, String version) {
 
   private static final long UNIT = 1000;
 
-  /** Reads the status, and checks the whole file while doing so. */
+  /** Reads the status, validating the whole file in the process. */
   public static BackupStatus read(Path file) throws IOException {
     BackupFile.checkIsBackup(file);
     try (BoltReader database = BoltReader.open(file)) {
@@ -51,19 +52,19 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
     }
   }
 
-  /** Returns the status as one line, like etcdutl. */
+  /** Formats the status as a single line, like etcdutl. */
   public String simple() {
     return String.format(
         Locale.ROOT, "%x, %d, %d, %s, %s", hash, revision, totalKey, size(), version);
   }
 
-  /** Returns the status as JSON, like etcdutl. */
+  /** Formats the status as JSON, like etcdutl. */
   public String json() {
     return "{\"hash\":%s,\"revision\":%s,\"totalKey\":%s,\"totalSize\":%s,\"version\":\"%s\"}"
         .formatted(Integer.toUnsignedLong(hash), revision, totalKey, totalSize, version);
   }
 
-  /** Returns the status as a table. */
+  /** Formats the status as a table. */
   public String table() {
     String[] names = {"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION"};
     String[] values = {Integer.toHexString(hash), "" + revision, "" + totalKey, size(), version};
@@ -86,7 +87,7 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
     return " ".repeat(left) + text + " ".repeat(width - text.length() - left);
   }
 
-  /** Returns the size in units of 1000 with two digits, such as {@code 20 kB} or {@code 1.6 MB}. */
+  /** Formats the size in SI units (powers of 1000), such as {@code 20 kB} or {@code 1.6 MB}. */
   private String size() {
     String[] units = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
     double value = totalSize;
@@ -99,13 +100,14 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
     if (unit > 0 && rounded < 10) {
       return String.format(Locale.ROOT, "%.1f %s", rounded, units[unit]);
     }
-    // Go's formatter rounds a half to the even number, where Java's rounds it up.
+    // Go's formatter rounds half to even, whereas Java's rounds half up.
     return (long) Math.rint(rounded) + " " + units[unit];
   }
 
   /**
-   * Counts the keys that exist at the end. Each life of a key begins with version 1. Of the lives
-   * that had begun before the last compaction, exactly one version each is left from then.
+   * Counts the keys that exist at the last revision. A key created after the last compaction starts
+   * with version 1. A key that existed at the time of that compaction has exactly one version left
+   * at or below the compact revision.
    */
   private static final class Count {
     private final long compacted;

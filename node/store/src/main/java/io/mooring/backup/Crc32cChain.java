@@ -3,22 +3,24 @@ package io.mooring.backup;
 import static io.mooring.base.CrcCombiner.CRC32C;
 
 /**
- * Computes the CRC-32C of a long text from the CRCs and lengths of its parts. Therefore the parts
- * can be read in any order, and only their CRCs have to be sorted.
+ * Computes the CRC-32C of a long byte sequence from the CRCs and lengths of its parts. This allows
+ * the parts to be read in any order, with only their CRCs needing to be sorted.
  */
 final class Crc32cChain {
 
-  /** The shifts of short parts, which nearly all entries are; 0 if not computed yet. */
+  /**
+   * Cached shifts, indexed by part length, or 0 if not yet computed. Nearly all entries are short
+   * enough for this cache.
+   */
   private final int[] shifts = new int[4096];
 
   private int value;
 
-  /** Appends a part. */
   void append(int crc, int byteCount) {
     value = CRC32C.combine(value, crc, shiftOf(byteCount));
   }
 
-  /** Returns the CRC of all parts so far. */
+  /** Returns the CRC of all parts appended so far. */
   int value() {
     return value;
   }

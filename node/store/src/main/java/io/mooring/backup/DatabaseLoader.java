@@ -40,23 +40,23 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads a database of etcd into an empty engine: all revisions, leases with their keys, users and
- * roles, whether authentication is on, and alarms about damage. The members are new ones.
+ * Loads an etcd database into an empty engine: all revisions, leases and their keys, users and
+ * roles, the authentication setting, and corruption alarms. The members are replaced with new ones.
  *
- * <p>The revisions are written like the original changes, in their order and in batches of bounded
- * size. The last commit then repeats the last compaction, and only this commit has an applied
- * index. Which bytes are written depends on the file and the members alone, so all members of a
- * cluster that load the same file have the same state hash.
+ * <p>Revisions are replayed in their original order, in batches of bounded size. The final commit
+ * then reapplies the last compaction, and is the only commit with an applied index. The bytes
+ * written depend only on the file and the member list, so all members of a cluster that load the
+ * same file have the same state hash.
  */
 public final class DatabaseLoader {
 
-  /** Applied index and term of a restored state: as if one entry had created all of it. */
+  /** The applied index and term of a restored state, as if a single entry had created all of it. */
   public static final long APPLIED = 1;
 
   private static final byte[] NOTHING = {};
   private static final long BATCH_BYTES = 4L << 20;
 
-  /** Approximate size of a change without its key and value. */
+  /** Approximate size of a change, excluding its key and value. */
   private static final long CHANGE_BYTES = 64;
 
   private final BoltReader database;
@@ -71,30 +71,31 @@ public final class DatabaseLoader {
   private boolean bumped;
 
   /**
-   * How the revisions change.
+   * Revision adjustments to make during a restore.
    *
-   * @param bump how much the revision rises, so that it does not fall for clients that have seen
-   *     revisions from after the backup
-   * @param markCompacted whether all revisions up to the new one count as compacted, which cancels
-   *     the old watches of such clients
+   * @param bump the amount to add to the revision, so that it does not go backward for clients that
+   *     have seen revisions newer than the backup
+   * @param markCompacted whether to mark all revisions up to the new one as compacted, which
+   *     cancels those clients' old watches
    */
   public record Revisions(long bump, boolean markCompacted) {}
 
   /**
-   * What was loaded.
+   * The result of a load.
    *
-   * @param bumped whether the database has an entry without key and value. {@code etcdutl} writes
-   *     it to raise the revision. It is not loaded, but etcd's HashKV counts it
-   * @param historyDropped whether all revisions count as compacted because the database lacks some.
-   *     A member would take such a history for damage
+   * @param bumped whether the database contains an entry with no key or value, which {@code
+   *     etcdutl} writes to bump the revision. That entry is not loaded, although etcd's HashKV
+   *     includes it
+   * @param historyDropped whether all revisions were marked as compacted because some are missing
+   *     from the database. A member would treat a history with gaps as corrupt
    */
   public record Loaded(EngineState state, boolean bumped, boolean historyDropped) {}
 
   /**
    * Creates a loader.
    *
-   * @param engine empty; this thread is its apply thread
-   * @param progress called with the number of loaded revisions, after each batch
+   * @param engine an empty engine, for which the calling thread acts as the apply thread
+   * @param progress called after each batch with the number of revisions loaded so far
    */
   public DatabaseLoader(BoltReader database, MvccEngine engine, LongConsumer progress) {
     this.database = database;
@@ -106,10 +107,10 @@ public final class DatabaseLoader {
   }
 
   /**
-   * Loads everything, durably.
+   * Loads the whole database and makes it durable.
    *
-   * @param members of the new cluster
-   * @throws IOException when the database is damaged; the engine is then of no use
+   * @param members the members of the new cluster
+   * @throws IOException if the database is corrupt, which leaves the engine unusable
    */
   public Loaded load(List<Member> members, Revisions revisions) throws IOException {
     try {
@@ -132,7 +133,7 @@ public final class DatabaseLoader {
   private void change(ByteBuffer key, ByteBuffer value) throws IOException {
     StoredRevision at = StoredRevision.of(key);
     if (open != null && openBytes > BATCH_BYTES && at.main() > newestMain) {
-      commitOpen(); // never between the changes of one request
+      commitOpen(); // never in the middle of a revision
     }
     newestMain = at.main();
     if (!value.hasRemaining()) {
@@ -146,7 +147,7 @@ public final class DatabaseLoader {
         put(at, KeyValues.parse(at, value));
       }
     } catch (IllegalStateException e) {
-      // The engine refuses versions that contradict each other.
+      // The engine rejects versions that contradict each other.
       throw BoltReader.damaged("revision " + at + ": " + e.getMessage());
     }
     openBytes += CHANGE_BYTES + value.remaining();
@@ -163,7 +164,7 @@ public final class DatabaseLoader {
     batch().put(new Revision(at.main(), at.sub()), key, create, version, lease, payload);
   }
 
-  /** Deletes a key. Its last version may have been compacted before the backup. */
+  /** Deletes a key, whose last version may have been compacted before the backup was taken. */
   private void delete(StoredRevision at, ByteBuffer value) throws IOException {
     byte[] key = KeyValues.deletedKey(at, value);
     Revision revision = new Revision(at.main(), at.sub());
@@ -171,7 +172,7 @@ public final class DatabaseLoader {
     batch().delete(revision, key);
   }
 
-  /** Loads the buckets that are small, and writes the members. */
+  /** Writes the new members and loads the small buckets. */
   private void small(List<Member> members) throws IOException {
     for (Member member : members) {
       row(Table.MEMBER, MemberTable.key(member.getID()), member.toByteArray());
@@ -187,7 +188,8 @@ public final class DatabaseLoader {
         "alarm",
         (key, value) -> {
           AlarmMember alarm = parse("alarm", key, AlarmMember::parseFrom);
-          // A member that no longer exists never ends its alarm, and writes would stay refused.
+          // Skip NOSPACE alarms. The member that raised one no longer exists and would never clear
+          // it, so writes would be rejected indefinitely.
           if (alarm.getAlarm() != AlarmType.NOSPACE) {
             row(Table.ALARM, AlarmTable.key(alarm), NOTHING);
           }
@@ -210,8 +212,9 @@ public final class DatabaseLoader {
         "authUsers",
         (name, value) -> {
           User user = parse("authUsers", value, User::parseFrom);
-          // When a password was last changed is unknown. So this ends all signed tokens that are
-          // older than the last change of users and roles; later ones are valid until they expire.
+          // The backup does not record when a password last changed. Using the auth revision
+          // invalidates all signed tokens issued before the last change to users or roles. Newer
+          // tokens stay valid until they expire.
           UserRecord stored =
               UserRecord.newBuilder()
                   .setUser(user)
@@ -228,7 +231,10 @@ public final class DatabaseLoader {
                 parse("authRoles", value, Role::parseFrom).toByteArray()));
   }
 
-  /** Writes which keys are deleted with each lease. etcd does not store this: it reads all keys. */
+  /**
+   * Writes the rows that attach keys to leases. etcd does not store this mapping, but rebuilds it
+   * by scanning all keys.
+   */
   private void attachLeases() {
     if (leases.isEmpty()) {
       return;
@@ -287,7 +293,10 @@ public final class DatabaseLoader {
     return current;
   }
 
-  /** Commits with applied index 0: a store that is loaded only in part never counts as complete. */
+  /**
+   * Commits with applied index 0, so that a partially loaded store is never mistaken for a complete
+   * one.
+   */
   private void commitOpen() {
     if (open != null) {
       open.commit(0, 0, newestMain, -1);

@@ -12,13 +12,19 @@ import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Recognizes the files that are given in place of a backup, so that none is called damaged. */
+/**
+ * Recognizes files that were passed by mistake instead of a backup, so that they are not reported
+ * as corrupt.
+ */
 final class ForeignFiles {
 
-  /** A backup has a recognizable page within this length, even if its first ones are lost. */
+  /**
+   * A backup has a recognizable page within this many bytes, even if its first pages were
+   * destroyed.
+   */
   private static final int EXAMINED_BYTES = 4 << 20;
 
-  /** A format, and the bytes that its files have at an offset. */
+  /** An archive format, identified by the magic bytes at an offset. */
   private record Archive(String name, int offset, String magicHex) {
     boolean matches(byte[] beginning) {
       byte[] magic = HexFormat.of().parseHex(magicHex);
@@ -40,7 +46,9 @@ final class ForeignFiles {
 
   private ForeignFiles() {}
 
-  /** Returns what a file is instead of a backup; null for a backup, be it damaged. Blocks. */
+  /**
+   * Describes a file that is not a backup. Returns null for a backup, even a corrupt one. Blocks.
+   */
   static @Nullable String describe(Path file) throws IOException {
     if (Files.isDirectory(file)) {
       return "it is a directory; a backup is a single file written by mooring snapshot save";
@@ -56,7 +64,8 @@ final class ForeignFiles {
     if (beginning.length == 0) {
       return "it is empty";
     }
-    // An archive comes first, since one without compression shows the pages of its files.
+    // Check for archives first, because an uncompressed archive exposes the pages of the files in
+    // it.
     for (Archive archive : ARCHIVES) {
       if (archive.matches(beginning)) {
         return "it is a " + archive.name + " archive; unpack it first";
@@ -82,7 +91,7 @@ final class ForeignFiles {
       List<String> buckets = database.buckets();
       return !buckets.isEmpty() && !buckets.contains("key") && !buckets.contains("meta");
     } catch (BoltException damaged) {
-      return false; // the reading that follows names the damage
+      return false; // the subsequent read reports the corruption
     }
   }
 }

@@ -6,12 +6,12 @@ import io.mooring.backup.bolt.BoltException;
 import io.mooring.backup.bolt.BoltReader;
 import java.nio.ByteBuffer;
 
-/** Decodes the values of etcd's bucket {@code key}. */
+/** Decodes the values in etcd's {@code key} bucket. */
 final class KeyValues {
 
   private KeyValues() {}
 
-  /** Decodes and checks a version. The result does not share the buffer. */
+  /** Decodes and validates a version. The result does not share the buffer. */
   static KeyValue parse(StoredRevision at, ByteBuffer value) throws BoltException {
     try {
       KeyValue found = KeyValue.parseFrom(value.duplicate());
@@ -30,7 +30,7 @@ final class KeyValues {
     throw BoltReader.damaged("the value at revision " + at + " belongs to a different revision");
   }
 
-  /** Decodes the value of a delete, which has only a key. */
+  /** Decodes the value of a tombstone, which contains only a key. */
   static byte[] deletedKey(StoredRevision at, ByteBuffer value) throws BoltException {
     try {
       KeyValue found = KeyValue.parseFrom(value.duplicate());

@@ -10,11 +10,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The single values of etcd's bucket {@code meta}.
+ * The scalar values in etcd's {@code meta} bucket.
  *
- * @param finishedCompaction last compaction whose revisions are all removed; -1 for none
- * @param compactRevision the last compaction; -1 for none
- * @param storageVersion empty if older than 3.6
+ * @param finishedCompaction the last compaction that has finished removing its revisions, or -1 for
+ *     none
+ * @param compactRevision the last compaction, finished or not, or -1 for none
+ * @param storageVersion empty before etcd 3.6
  */
 record Metadata(long finishedCompaction, long compactRevision, String storageVersion) {
 
@@ -32,8 +33,8 @@ record Metadata(long finishedCompaction, long compactRevision, String storageVer
   }
 
   /**
-   * Refuses a database of a later etcd, whose buckets may have a meaning that this version does not
-   * know.
+   * Rejects a database from a newer etcd, whose buckets may have semantics that this release does
+   * not know.
    */
   void checkReadable() throws IOException {
     String[] parts = storageVersion.split("\\.", -1);

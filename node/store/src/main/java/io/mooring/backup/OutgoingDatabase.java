@@ -15,16 +15,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot that a client takes as the messages of etcd's Maintenance.Snapshot.
+ * A backup that is being streamed to a client as etcd's Maintenance.Snapshot messages.
  *
- * <p>The client sets the pace. While it takes the file, the history of the snapshot cannot be
- * removed after a compaction, so its time is limited: to {@link Limits#SNAPSHOT_SECONDS}, and a
- * second more for each {@link Limits#SNAPSHOT_RATE_BYTES} that it has taken. Confined to the loop
- * of its call.
+ * <p>The client sets the pace. While it downloads the file, compaction cannot remove the backup's
+ * history, so the download has a time limit: {@link Limits#SNAPSHOT_SECONDS}, plus one second for
+ * every {@link Limits#SNAPSHOT_RATE_BYTES} that the client has received. Confined to the call's
+ * event loop.
  */
 public final class OutgoingDatabase implements AutoCloseable {
 
-  /** Fails a call whose client is too slow. */
+  /** The error for a client that exceeds the time limit. */
   public static final WireError TOO_SLOW =
       new TransportError(
           Code.DEADLINE_EXCEEDED, "mooring: the client is receiving the backup too slowly");
@@ -46,9 +46,9 @@ public final class OutgoingDatabase implements AutoCloseable {
   private boolean closed;
 
   /**
-   * Begins to send a prepared file.
+   * Starts sending a prepared file.
    *
-   * @param onTaken runs when the last message was read
+   * @param onTaken runs once the last message has been read
    */
   OutgoingDatabase(Loop loop, ReaderPool readers, DatabaseStream stream, Runnable onTaken) {
     this.loop = loop;
@@ -59,13 +59,16 @@ public final class OutgoingDatabase implements AutoCloseable {
     stream.extend(deadlineNs);
   }
 
-  /** Consecutive encoded messages of the call. */
+  /** Consecutive encoded response messages. */
   public record Batch(List<WireBuffer> messages, boolean last) {}
 
-  /** Sets what runs when the client is too slow, even if it takes nothing at all. */
+  /**
+   * Sets the action to run if the client exceeds the time limit. It runs even if the client never
+   * reads anything.
+   */
   public void onTooSlow(Runnable action) {
     if (closed) {
-      return; // the client left while the snapshot was prepared
+      return; // the client disconnected while the backup was being prepared
     }
     long remainingNs = deadlineNs - loop.nowNs();
     if (remainingNs <= 0) {
@@ -75,7 +78,7 @@ public final class OutgoingDatabase implements AutoCloseable {
     }
   }
 
-  /** Reads the next batch. One at a time, and none after the last. */
+  /** Reads the next batch. Only one read may be in progress, and none may follow the last batch. */
   public Future<Batch> next() {
     reading = true;
     return readers
@@ -91,7 +94,7 @@ public final class OutgoingDatabase implements AutoCloseable {
             });
   }
 
-  /** Explains why the history of the snapshot is gone. */
+  /** Translates a compaction error into the reason why the backup's history is gone. */
   private Throwable reason(Throwable cause) {
     if (EtcdException.is(cause, EtcdError.COMPACTED)) {
       return (loop.nowNs() - deadlineNs >= 0 ? TOO_SLOW : STATE_REPLACED).exception();
@@ -110,7 +113,7 @@ public final class OutgoingDatabase implements AutoCloseable {
     return batch;
   }
 
-  /** Releases everything. Any number of times. */
+  /** Releases all resources. Idempotent. */
   @Override
   public void close() {
     if (!closed) {

@@ -14,10 +14,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history of a view, kept readable by a pin while it is read in slices. Each slice has an
- * engine snapshot of its own, since one that stays open keeps the engine from reusing space.
+ * A view's history, kept readable by a pin while it is read in slices. Each slice opens its own
+ * engine snapshot, because a long-lived one would prevent the engine from reusing space.
  *
- * <p>Slices run one after the other, on any threads. It is closed once.
+ * <p>Slices run sequentially but may run on different threads. Must be closed exactly once.
  */
 final class PinnedHistory implements AutoCloseable {
 
@@ -34,13 +34,13 @@ final class PinnedHistory implements AutoCloseable {
   }
 
   /**
-   * Pins the history of a view.
+   * Pins a view's history.
    *
-   * @param readers learn of damage
-   * @param owner for operators
-   * @param deadlineNs when the pin breaks, see {@link #extend}
+   * @param readers notified of corruption
+   * @param owner the pin's owner, as shown to operators
+   * @param deadlineNs when the pin breaks; see {@link #extend}
    * @param onClose runs when the history is closed
-   * @return null if a compaction has passed the view's own compact revision
+   * @return null if a later compaction has already passed the view's compact revision
    */
   static @Nullable PinnedHistory of(
       View view,
@@ -58,7 +58,7 @@ final class PinnedHistory implements AutoCloseable {
     return view;
   }
 
-  /** Moves the deadline of the pin. */
+  /** Extends the pin's deadline. */
   void extend(long deadlineNs) {
     pin.extend(deadlineNs);
   }
@@ -67,22 +67,24 @@ final class PinnedHistory implements AutoCloseable {
    * Reads one slice.
    *
    * @param fromRevision the oldest revision that the slice reads
-   * @throws io.mooring.api.error.EtcdException with {@link EtcdError#COMPACTED} when that revision
-   *     is gone: the pin has broken, or the member has received the whole state from its leader
+   * @throws io.mooring.api.error.EtcdException with {@link EtcdError#COMPACTED} if that revision is
+   *     gone, because the pin has broken or the member has installed a Raft snapshot
    */
   <T> T read(long fromRevision, Function<Snapshot, T> slice) {
     try (Snapshot snapshot = view.engine().snapshot()) {
       boolean needsPin = snapshot.state().compactRevision() > fromRevision;
       checkPin(needsPin);
       T result = slice.apply(snapshot);
-      checkPin(needsPin); // it may have broken meanwhile, and then the slice may lack keys
+      checkPin(needsPin); // if the pin broke during the read, the slice may be missing keys
       return result;
     } catch (EngineException e) {
       throw failed(e);
     }
   }
 
-  /** Opens changes for a slice of {@link #read}; a lost one fails it. */
+  /**
+   * Opens a change cursor for use within {@link #read}. The cursor fails if a change is missing.
+   */
   ChangeCursor changes(Snapshot snapshot, Revision from, long toMain) {
     return CompleteChanges.of(
         snapshot,
@@ -91,7 +93,7 @@ final class PinnedHistory implements AutoCloseable {
         () -> pin.broken() ? snapshot.state().compactRevision() : pin.revision());
   }
 
-  /** Runs a step of a verification of the view's engine, and returns whether it was the last. */
+  /** Runs one step of verifying the view's engine. Returns true when verification is done. */
   boolean verify(StoreVerifier verifier) {
     try {
       return !verifier.step();

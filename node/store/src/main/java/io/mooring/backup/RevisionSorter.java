@@ -20,14 +20,16 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sorts records by revision in bounded memory. What does not fit into memory goes to a temporary
- * file, in runs that are sorted already. A {@link Cursor} merges them, as often as it is needed.
+ * An external merge sort of records by revision, in bounded memory. Records that do not fit in
+ * memory spill to a temporary file as sorted runs. A {@link Cursor} merges the runs, and can be
+ * opened any number of times.
  *
  * <pre>
  *   record   | main revision 8 | sub 4 | length of the body 4 | body |
  * </pre>
  *
- * <p>The file has no name once it is open, so a crash leaves nothing behind. One thread at a time.
+ * <p>The file is unlinked as soon as it is opened, so a crash leaves nothing behind. Only one
+ * thread may use a sorter at a time.
  */
 public final class RevisionSorter implements AutoCloseable {
 
@@ -38,7 +40,10 @@ public final class RevisionSorter implements AutoCloseable {
   private static final int LARGEST_BUFFER_BYTES = 256 << 10;
   private static final int SMALLEST_BUFFER_BYTES = 4 << 10;
 
-  /** Free space that the temporary file leaves to the log and the engine on the same disk. */
+  /**
+   * Disk space that the temporary file leaves free for the Raft log and the engine, which share the
+   * disk.
+   */
   private static final long RESERVED_DISK_BYTES = 256L << 20;
 
   private final int memoryBytes;
@@ -48,28 +53,28 @@ public final class RevisionSorter implements AutoCloseable {
   private @Nullable FileChannel file;
   private long fileBytes;
 
-  // The records in memory, in the order of their arrival.
+  // The in-memory records, in insertion order.
   private ByteBuffer memory = ByteBuffer.allocate(FIRST_BYTES);
   private int[] offsets = new int[1024];
   private int count;
 
-  /** Whether {@link #offsets} are sorted; nothing may be added then. */
+  /** Whether {@link #offsets} has been sorted, after which no records may be added. */
   private boolean sorted;
 
-  /** A sorted part of the file. */
+  /** The location of a sorted run in the file. */
   private record StoredRun(long from, long to) {}
 
   /**
    * Creates an empty sorter.
    *
-   * @param memoryBytes limit of the records in memory; a larger record is kept alone
-   * @param directory for the temporary file, which most stores do not need
+   * @param memoryBytes the limit for in-memory records. A single record may exceed it
+   * @param directory where to create the temporary file, which most stores do not need
    */
   RevisionSorter(int memoryBytes, Path directory) {
     this(memoryBytes, directory, RESERVED_DISK_BYTES);
   }
 
-  /** Creates a sorter whose file leaves so much of the disk free. */
+  /** Creates a sorter whose temporary file leaves {@code reservedDiskBytes} of the disk free. */
   public RevisionSorter(int memoryBytes, Path directory, long reservedDiskBytes) {
     this.reservedDiskBytes = reservedDiskBytes;
     this.memoryBytes = memoryBytes;
@@ -77,10 +82,10 @@ public final class RevisionSorter implements AutoCloseable {
   }
 
   /**
-   * Adds a record. Revisions must differ.
+   * Adds a record, whose revision must be unique.
    *
-   * @param body is copied; its position does not change
-   * @throws io.mooring.api.error.EtcdException if the disk has too little space for the temporary
+   * @param body copied without changing its position
+   * @throws io.mooring.api.error.EtcdException if there is not enough disk space for the temporary
    *     file
    */
   public void add(long main, int sub, ByteBuffer body) {
@@ -102,7 +107,7 @@ public final class RevisionSorter implements AutoCloseable {
     memory.position(memory.position() + body.remaining());
   }
 
-  /** Returns a cursor over all records in the order of their revisions. Ends the adding. */
+  /** Returns a cursor over all records in revision order. No records may be added afterward. */
   public Cursor cursor() {
     if (!sorted) {
       sorted = true;
@@ -129,7 +134,7 @@ public final class RevisionSorter implements AutoCloseable {
     }
   }
 
-  /** Moves the records from memory to the file, as a sorted run. */
+  /** Spills the in-memory records to the file as a sorted run. */
   private void store() {
     sort();
     try {
@@ -186,7 +191,9 @@ public final class RevisionSorter implements AutoCloseable {
     }
   }
 
-  /** Sorts the offsets by merging ever longer parts: without an object for each record. */
+  /**
+   * Sorts the offsets with a bottom-up merge sort, which avoids allocating an object per record.
+   */
   private void sort() {
     int[] from = offsets;
     int[] to = new int[count];
@@ -222,10 +229,16 @@ public final class RevisionSorter implements AutoCloseable {
     private final PriorityQueue<Run> runs =
         new PriorityQueue<>(Comparator.comparingLong(Run::main).thenComparingInt(Run::sub));
 
-    /** The run of the current record. It is in no order, since it moves next. */
+    /**
+     * The run that contains the current record. It is kept out of the priority queue, because it is
+     * the next to advance.
+     */
     private @Nullable Run current;
 
-    /** Shared by all runs, so that many runs with large records do not fill the memory. */
+    /**
+     * The buffer for oversized records. All runs share it, so that many runs with large records
+     * cannot exhaust the heap.
+     */
     private ByteBuffer large = ByteBuffer.allocate(0);
 
     private Cursor(List<Run> all) {
@@ -257,12 +270,12 @@ public final class RevisionSorter implements AutoCloseable {
       return at().sub();
     }
 
-    /** The body of the current record, valid until the next call of {@link #next}. */
+    /** Returns the current record's body, which is valid until the next call to {@link #next}. */
     public ByteBuffer body() {
       return at().body(this);
     }
 
-    /** Returns the buffer for a body that is too large for the buffer of its run. */
+    /** Returns the shared buffer, sized for a body that does not fit in its run's buffer. */
     private ByteBuffer largeBody(int byteCount) {
       if (large.capacity() < byteCount) {
         large = ByteBuffer.allocate(byteCount);
@@ -275,7 +288,7 @@ public final class RevisionSorter implements AutoCloseable {
     }
   }
 
-  /** One sorted run, positioned at a record whose head is in a buffer. */
+  /** A sorted run, positioned at a record whose header is in the buffer. */
   private abstract static class Run {
     final ByteBuffer bytes;
     int at;
@@ -286,7 +299,7 @@ public final class RevisionSorter implements AutoCloseable {
 
     abstract boolean next();
 
-    /** Returns the body of the record; a large one in the buffer of the cursor. */
+    /** Returns the record's body. An oversized body is read into the cursor's shared buffer. */
     abstract ByteBuffer body(Cursor cursor);
 
     long main() {
@@ -324,15 +337,15 @@ public final class RevisionSorter implements AutoCloseable {
     }
   }
 
-  /** Reads a part of the file through a buffer that never grows. */
+  /** Reads a run from the file through a fixed-size buffer. */
   private static final class FileRun extends Run {
     private final FileChannel file;
     private final StoredRun run;
 
-    /** Where the content of the buffer begins in the file. */
+    /** The file offset of the buffer's first byte. */
     private long bufferFrom;
 
-    /** Where the next record begins in the file. */
+    /** The file offset of the next record. */
     private long nextFrom;
 
     FileRun(FileChannel file, StoredRun run, int bufferBytes) {
@@ -377,7 +390,7 @@ public final class RevisionSorter implements AutoCloseable {
       bufferFrom = from;
     }
 
-    /** Fills a buffer, and prepares it for reading. */
+    /** Fills a buffer from the file, and flips it. */
     private void read(ByteBuffer to, long from) {
       try {
         while (to.hasRemaining()) {

@@ -3,21 +3,21 @@ package io.mooring.backup;
 import io.mooring.base.Histogram;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Measures how long finished scans of the whole store took, in nanoseconds. Any thread. */
+/** Records the durations of completed full-store scans, in nanoseconds. Thread-safe. */
 public final class ScanMeter {
 
   private static final long FIRST_BOUND_NS = 10_000_000;
 
-  /** Computations of HashKV. */
+  /** Durations of HashKV computations. */
   public final Histogram keyHashNs = Histogram.doubling(FIRST_BOUND_NS, 15);
 
-  /** Computations of Hash. */
+  /** Durations of Hash computations. */
   public final Histogram databaseHashNs = Histogram.doubling(FIRST_BOUND_NS, 15);
 
-  /** Snapshots that clients took whole, from the call to the last message. */
+  /** Durations of completed backups, from the call to the last message. */
   public final Histogram snapshotNs = Histogram.doubling(FIRST_BOUND_NS, 17);
 
-  /** Defragmentations that have succeeded. */
+  /** Durations of successful defragmentations. */
   public final Histogram defragmentationNs = Histogram.doubling(10 * FIRST_BOUND_NS, 13);
 
   private final AtomicInteger defragmentations = new AtomicInteger();
@@ -39,12 +39,14 @@ public final class ScanMeter {
     return defragmentations.get() > 0;
   }
 
-  /** Records that a client has been sent a whole snapshot, which was up to date at this time. */
+  /**
+   * Records that a client has been sent a complete backup, which was up to date at the given time.
+   */
   public void recordBackup(long unixSeconds) {
     lastBackupUnixSeconds = unixSeconds;
   }
 
-  /** The time of the last backup that was up to date; 0 if there has been none since the start. */
+  /** Returns the time of the last up-to-date backup, or 0 if there has been none since startup. */
   public long lastBackupUnixSeconds() {
     return lastBackupUnixSeconds;
   }

@@ -23,8 +23,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the small tables of a view as etcd's buckets. Numbers are big-endian and have 8 bytes,
- * ids of members are keys in hexadecimal:
+ * Encodes a view's small tables as etcd buckets. Numbers are 8 bytes, big-endian. Member IDs are
+ * hexadecimal when used as keys.
  *
  * <pre>
  *   alarm            alarm                  ->  nothing
@@ -36,15 +36,15 @@ import org.jspecify.annotations.Nullable;
  *   lease            id                     ->  | 08 id | 10 TTL | 18 remaining TTL |
  *   members          id                     ->  member in JSON
  *   members_removed  id                     ->  "removed"
- *   meta             confState              ->  ids of voters and learners in JSON
+ *   meta             confState              ->  IDs of voters and learners in JSON
  *                    consistent_index, term ->  numbers: the last applied entry
- *                    finishedCompactRev     ->  revision, as the keys of the bucket "key"
+ *                    finishedCompactRev     ->  revision, encoded as in the "key" bucket
  *                    scheduledCompactRev    ->  the same
  * </pre>
  *
- * <p>A backup names no version, neither of the cluster nor of the storage: etcd refuses a database
- * that claims a later version than its own. Without them, every etcd from 3.4 on takes the file for
- * one of 3.5, whose buckets are the same, and records its own versions after the start.
+ * <p>A backup contains neither a cluster version nor a storage version, because etcd rejects a
+ * database that claims a newer version than its own. Without them, etcd 3.4 and later treat the
+ * file as a 3.5 database, which has the same buckets, and record their own versions after startup.
  */
 final class SmallBuckets {
 
@@ -63,7 +63,7 @@ final class SmallBuckets {
     this.clusterVersion = clusterVersion;
   }
 
-  /** Lists the buckets before {@code key}, in ascending order. */
+  /** Lists the buckets that sort before {@code key}, in ascending order. */
   void listBeforeKeys(EtcdDatabase.Sink sink) {
     Map<byte[], byte[]> alarms = sorted();
     for (AlarmMember alarm : view.alarms().list(AlarmType.NONE)) {
@@ -100,7 +100,7 @@ final class SmallBuckets {
     return auth;
   }
 
-  /** Adds an entry to the bucket {@code lease}. */
+  /** Adds an entry to the {@code lease} bucket. */
   static void listLease(Lease lease, EtcdDatabase.Sink sink) {
     WireBuffer value = new WireBuffer(3 * 11);
     value.int64Field(1, lease.id());
@@ -109,7 +109,7 @@ final class SmallBuckets {
     sink.entry(ByteBuffer.wrap(number(lease.id())), ByteBuffer.wrap(value.toByteArray()));
   }
 
-  /** Lists the buckets after {@code lease}, in ascending order. */
+  /** Lists the buckets that sort after {@code lease}, in ascending order. */
   void listAfterLeases(EtcdDatabase.Sink sink) {
     Map<byte[], byte[]> members = sorted();
     for (Member member : view.members().list()) {
@@ -141,7 +141,7 @@ final class SmallBuckets {
     return meta;
   }
 
-  /** Leaves out empty fields, as etcd does. */
+  /** Omits empty fields, as etcd does. */
   private static JsonObject json(Member member) {
     JsonObject json =
         new JsonObject()

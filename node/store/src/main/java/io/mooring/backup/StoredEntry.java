@@ -5,14 +5,15 @@ import io.mooring.base.WireBuffer;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes a change as etcd stores it in its bucket {@code key}:
+ * Encodes a change as etcd stores it in the {@code key} bucket:
  *
  * <pre>
  *   key     | main revision 8 | '_' | sub 8 | 't' if a tombstone |   big-endian
- *   value   | mvccpb.KeyValue, which has only the key in a tombstone |
+ *   value   | mvccpb.KeyValue; a tombstone's contains only the key |
  * </pre>
  *
- * <p>A version's payload is this value already. One thread at a time; the buffers are reused.
+ * <p>A version's payload is already in this value format. The buffers are reused, so only one
+ * thread may use an instance at a time.
  */
 final class StoredEntry {
 
@@ -22,13 +23,13 @@ final class StoredEntry {
   private final ByteBuffer revision = ByteBuffer.allocate(REVISION_BYTES + 1);
   private byte[] tombstone = new byte[256];
 
-  /** Returns the key of a version, valid until the next call. */
+  /** Returns a version's bucket key, which is valid until the next call. */
   ByteBuffer revision(long main, int sub) {
     revision.clear().putLong(main).put((byte) '_').putLong(sub);
     return revision.flip();
   }
 
-  /** Returns the key of a change, valid until the next call. */
+  /** Returns a change's bucket key, which is valid until the next call. */
   ByteBuffer revision(ChangeCursor change) {
     revision(change.modRevision(), change.modSub());
     if (change.tombstone()) {
@@ -37,7 +38,9 @@ final class StoredEntry {
     return revision;
   }
 
-  /** Returns the value of a change, valid until the next call or the cursor's next move. */
+  /**
+   * Returns a change's bucket value, which is valid until the next call or until the cursor moves.
+   */
   ByteBuffer value(ChangeCursor change) {
     if (!change.tombstone()) {
       return change.payload();

@@ -5,7 +5,7 @@ import io.mooring.backup.bolt.BoltReader;
 import java.nio.ByteBuffer;
 
 /**
- * A key of etcd's bucket {@code key}:
+ * A key in etcd's {@code key} bucket:
  *
  * <pre>
  *   | main revision 8 | '_' | sub revision 8 |        a put
@@ -21,7 +21,7 @@ record StoredRevision(long main, int sub, boolean tombstone) {
     return of("key", key, 1);
   }
 
-  /** Decodes the revision of a compaction. It may be 0, which removes nothing. */
+  /** Decodes a compact revision. It may be 0, which compacts nothing. */
   static long ofCompaction(ByteBuffer value) throws BoltException {
     return of("meta", value, 0).main;
   }

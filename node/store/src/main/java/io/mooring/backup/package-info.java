@@ -1,14 +1,16 @@
 /**
- * Reads the whole store as etcd would have stored it: for HashKV, whose value is the same as etcd's
- * for the same history, and for backups that etcd can open.
+ * Reads the whole store in the form in which etcd would have stored it. This serves HashKV, which
+ * returns the same value as etcd for the same history, and backups, which etcd can open. Start with
+ * {@link io.mooring.backup.StoreScans}.
  *
- * <p>The main difference between the two is the order. etcd keeps all versions by revision, while
- * the engines list what is left from before a compaction by key; {@link
- * io.mooring.backup.RevisionSorter} brings it into order. All reading happens on reader threads, in
- * short slices.
+ * <p>The main difference from etcd is the order. etcd keeps all versions in revision order, whereas
+ * the engines list the versions that survived a compaction in key order, so {@link
+ * io.mooring.backup.RevisionSorter} has to sort those. All reads run on reader threads, in short
+ * slices.
  *
- * <p>It also loads such a backup, of etcd or Mooring, into a new engine of any kind. The package
- * {@code backup.bolt} knows the format of the file, this one what etcd keeps in it.
+ * <p>{@link io.mooring.backup.DatabaseLoader} does the reverse, and loads an etcd or Mooring backup
+ * into a new engine of any kind. The {@code backup.bolt} package implements the file format, and
+ * this package implements the schema that etcd stores in it.
  *
  * <p>Internal: not a supported API.
  */

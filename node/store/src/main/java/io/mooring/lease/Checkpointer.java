@@ -25,7 +25,7 @@ final class Checkpointer {
   private final DeadlineQueue queue;
   private final Interval interval;
 
-  /** The term in which this member leads, or 0. */
+  /** The term in which this member is the leader, or 0 if it is not. */
   private long term;
 
   private boolean inFlight;
@@ -55,7 +55,9 @@ final class Checkpointer {
     return inFlight;
   }
 
-  /** Makes a long lease due within one checkpoint interval of {@code fromNs}. */
+  /**
+   * Schedules a long lease to be due no later than one checkpoint interval after {@code fromNs}.
+   */
   void schedule(int slot, long fromNs) {
     if (isLong(slot)) {
       queue.dueBy(slot, fromNs + interval.ns(loop.nowNs()));
@@ -67,7 +69,8 @@ final class Checkpointer {
   }
 
   /**
-   * Adds a checkpoint to the batch if an unexpired lease needs one, and schedules the next.
+   * Adds a checkpoint to the batch if an unexpired lease needs one, and schedules its next
+   * checkpoint.
    *
    * @param pinned whether a renewal of the lease is in progress
    * @return false if the checkpoint has to wait, in which case the caller schedules a retry
@@ -78,7 +81,7 @@ final class Checkpointer {
     }
     long intervalNs = interval.ns(loop.nowNs());
     long remainingNs = queue.deadlineNs(slot) - nowNs;
-    // Rounded up: a replicated TTL may be too long, but never too short.
+    // Round up, because a checkpointed TTL may be too long but must never be too short.
     long remainingSeconds = (remainingNs + Lessor.seconds(1) - 1) / Lessor.seconds(1);
     if (!expectsRenewal(slot, remainingNs, intervalNs)
         && remainingSeconds < lease.effectiveSeconds()) {
@@ -86,19 +89,19 @@ final class Checkpointer {
         return false;
       }
       batch.add(checkpoint(lease.id(), remainingSeconds));
-      queue.set(slot, Lessor.CHECKPOINTED, true); // even a proposal that fails may be applied
+      queue.set(slot, Lessor.CHECKPOINTED, true); // even a failed proposal may be applied
     }
     queue.dueBy(slot, nowNs + intervalNs);
     return true;
   }
 
   /**
-   * Returns whether a lease was granted or renewed in this term, and so recently that its holder is
-   * probably alive. A checkpoint would then only turn the next renewal into a write.
+   * Returns whether a lease was granted or renewed in this term, and recently enough that its
+   * client is probably alive. A checkpoint would then only turn the next renewal into a write.
    *
-   * <p>Clients renew after a third of the TTL, which is far longer than the interval soon after an
-   * election. Skipping these checkpoints cannot keep an abandoned lease alive, because the next
-   * leader inherits it and makes no such exception.
+   * <p>Clients renew after a third of the TTL, which is far longer than the checkpoint interval
+   * shortly after an election. Skipping these checkpoints cannot keep an abandoned lease alive,
+   * because the next leader inherits the lease, and inherited leases are never skipped.
    */
   private boolean expectsRenewal(int slot, long remainingNs, long intervalNs) {
     long ttlNs = Lessor.seconds(queue.ttlSeconds(slot));
@@ -107,7 +110,7 @@ final class Checkpointer {
   }
 
   /**
-   * Proposes a batch that {@link #collect} has filled.
+   * Proposes a batch built by {@link #collect}.
    *
    * @param knownIndex the log index up to which the queue contains all grants (P18)
    */
@@ -124,10 +127,10 @@ final class Checkpointer {
   }
 
   /**
-   * Resets the replicated TTLs of leases that are about to be renewed.
+   * Clears the checkpoints of leases that are about to be renewed.
    *
-   * @return succeeds when the whole TTL of each lease counts again; fails with "leader changed" if
-   *     the entry was committed in another term
+   * @return succeeds once each lease's full TTL applies again; fails with "leader changed" if the
+   *     entry was committed in another term
    */
   Future<Void> clear(List<Long> ids, long knownIndex) {
     Check.that(term != 0, "a checkpoint without leading (P21)", term);
@@ -164,18 +167,18 @@ final class Checkpointer {
   }
 
   /**
-   * How often the remaining TTL of a lease is replicated. A new leader starts a lease with its
-   * replicated TTL. If leaders changed faster than they replicate, each would start the lease anew,
-   * and it would never expire.
+   * Computes the checkpoint interval. A new leader restarts each lease with its checkpointed TTL.
+   * If leaders changed faster than they checkpoint, each one would restart the lease with the same
+   * TTL, and it would never expire.
    *
-   * <p>So a leader replicates after half the time for which the previous leader held, or for which
-   * it has held itself if that is longer: seldom while leadership is stable, often while it
-   * changes. For example, after a leader that held for 20 s the next one replicates after 10 s.
-   * Leaders cannot each hold for less than half as long as the one before, so every lease that is
-   * not renewed gets shorter, as long as leaders hold for a few seconds now and then.
+   * <p>The interval is therefore half the tenure of the previous leader or of the current one,
+   * whichever is longer. Checkpoints are rare while leadership is stable, and frequent while it is
+   * not. For example, if a leader lasted 20 s, its successor checkpoints after 10 s. Tenures cannot
+   * keep halving forever, so the TTL of every unrenewed lease shrinks as long as a leader
+   * occasionally lasts a few seconds.
    *
-   * <p>A member that has just started has seen no leader, and assumes that none held for long. This
-   * covers members that crash again and again.
+   * <p>A member that has just started has seen no leader, and assumes that the previous tenure was
+   * short. This covers members that crash repeatedly.
    */
   private static final class Interval {
 
@@ -189,7 +192,7 @@ final class Checkpointer {
     /** When the current leader was first seen. */
     private long sinceNs;
 
-    /** How long the previous leader held. */
+    /** The previous leader's tenure. */
     private long previousHeldNs;
 
     Interval(long longestNs) {

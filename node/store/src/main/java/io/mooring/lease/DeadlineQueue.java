@@ -13,33 +13,34 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A timer queue of leases: {@link #schedule}, {@link #cancel} and {@link #poll}. Each lease has a
- * slot in parallel arrays, a map finds the slot by lease id, and a binary heap orders the slots by
- * the time at which they are due. A lease costs about eighty bytes and no object.
+ * A timer queue for leases; see {@link #schedule}, {@link #cancel} and {@link #poll}. Each lease
+ * occupies a slot in parallel arrays. A map finds the slot by lease ID, and a binary heap orders
+ * the slots by due time. A lease costs about 80 bytes and no object.
  *
- * <p>The arrays are cut into pages, and the map into parts, so that neither is ever copied as a
- * whole: with a million leases, that would hold up the event loop for 40 ms.
+ * <p>The arrays are paged and the map is sharded, so that neither is ever copied as a whole. With a
+ * million leases, that would block the event loop for 40 ms.
  *
  * <p>A lease may be due before its deadline, for a checkpoint, but never after it. A renewal only
- * moves the deadline: the lease comes up at its old time, and is then scheduled again. So a renewal
- * costs one look-up, and everything else O(log leases).
+ * moves the deadline: the lease comes due at its old time, and is then rescheduled. A renewal
+ * therefore costs one lookup, and all other operations cost O(log leases).
  *
- * <p>Owned by {@link Lessor}, and confined to its event loop. Slots are valid until their lease is
- * cancelled.
+ * <p>Owned by {@link Lessor}, and confined to its event loop. A slot is valid until its lease is
+ * canceled.
  */
 final class DeadlineQueue {
 
-  /** Stands for the slot of a lease that is not in the queue. */
+  /** Returned instead of a slot for a lease that is not in the queue. */
   static final int NOT_FOUND = -1;
 
   /** Decides what happens to a lease that is due. */
   interface Handler {
 
     /**
-     * Handles the first lease of the queue. To go on with the next one, the handler must cancel
-     * this lease or postpone it with {@link #dueAt}.
+     * Handles the lease at the head of the queue. To advance to the next one, the handler must
+     * cancel this lease or postpone it with {@link #dueAt}.
      *
-     * @return false to end the poll; a lease that was neither cancelled nor postponed stays first
+     * @return false to stop polling. A lease that was neither canceled nor postponed stays at the
+     *     head
      */
     boolean onDue(int slot, long nowNs);
   }
@@ -48,19 +49,19 @@ final class DeadlineQueue {
   private static final int PAGE_SLOTS = 1 << PAGE_BITS;
   private static final int MAP_BITS = 6;
 
-  /** The leases of some consecutive slots. */
+  /** A fixed-size block of consecutive slots. */
   private static final class Page {
     final long[] ids = new long[PAGE_SLOTS];
     final long[] grantIndex = new long[PAGE_SLOTS];
     final long[] ttlSeconds = new long[PAGE_SLOTS];
 
-    /** Without the time that the {@link #pause} gives. */
+    /** Excludes any extension for the last {@link #pause}. */
     final long[] deadlineNs = new long[PAGE_SLOTS];
 
     final long[] dueNs = new long[PAGE_SLOTS];
     final byte[] flags = new byte[PAGE_SLOTS];
 
-    /** Position of a slot in the heap; for a free slot, the next free one. */
+    /** The slot's position in the heap or, for a free slot, the next free slot. */
     final int[] heapPosition = new int[PAGE_SLOTS];
   }
 
@@ -81,7 +82,7 @@ final class DeadlineQueue {
     return size;
   }
 
-  /** Returns the slot of the lease with an id, or {@link #NOT_FOUND}. */
+  /** Returns the slot of the lease with this ID, or {@link #NOT_FOUND}. */
   int find(long leaseId) {
     return slots(leaseId).get(leaseId);
   }
@@ -91,8 +92,8 @@ final class DeadlineQueue {
   }
 
   /**
-   * Returns the slot of exactly this lease, or {@link #NOT_FOUND}. The queue may still hold an
-   * older lease with the same id.
+   * Returns the slot of this particular grant, or {@link #NOT_FOUND}. The queue may still contain
+   * an older lease with the same ID, which does not match.
    */
   int find(Lease lease) {
     int slot = find(lease.id());
@@ -102,7 +103,7 @@ final class DeadlineQueue {
   }
 
   /**
-   * Adds a lease that is due at its deadline. It replaces a lease with the same id.
+   * Adds a lease that is due at its deadline, replacing any lease with the same ID.
    *
    * @return its slot
    */
@@ -134,7 +135,7 @@ final class DeadlineQueue {
     return slot;
   }
 
-  /** Removes the lease with an id, if there is one. */
+  /** Removes the lease with this ID, if there is one. */
   void cancel(long leaseId) {
     int slot = slots(leaseId).remove(leaseId);
     if (slot == NOT_FOUND) {
@@ -163,7 +164,7 @@ final class DeadlineQueue {
     firstFree = NOT_FOUND;
   }
 
-  /** Gives at most {@code limit} leases that are due to a handler, in the order of their times. */
+  /** Passes up to {@code limit} due leases to a handler, earliest first. */
   void poll(long nowNs, int limit, Handler handler) {
     for (int i = 0; i < limit && isDue(nowNs); i++) {
       if (!handler.onDue(heap[0], nowNs)) {
@@ -172,31 +173,32 @@ final class DeadlineQueue {
     }
   }
 
-  /** Returns whether any lease is due. */
   boolean isDue(long nowNs) {
     return size > 0 && nextDueNs() - nowNs <= 0;
   }
 
-  /** Returns when the first lease is due, or {@link Long#MAX_VALUE} if there is none. */
+  /** Returns the earliest due time, or {@link Long#MAX_VALUE} if the queue is empty. */
   long nextDueNs() {
     return size == 0 ? Long.MAX_VALUE : dueNs(heap[0]);
   }
 
-  /** Sets when a lease is due next; its deadline stays. */
+  /** Sets a lease's next due time, without changing its deadline. */
   void dueAt(int slot, long ns) {
     page(slot).dueNs[at(slot)] = ns;
     siftUp(heapPosition(slot), slot);
     siftDown(heapPosition(slot), slot);
   }
 
-  /** Lets a lease be due earlier, unless it already is. */
+  /** Brings a lease's due time forward to {@code ns}, unless it is already earlier. */
   void dueBy(int slot, long ns) {
     if (dueNs(slot) - ns > 0) {
       dueAt(slot, ns);
     }
   }
 
-  /** Moves a deadline further away. The lease stays due when it was, or is due at its deadline. */
+  /**
+   * Extends a deadline. The due time is unchanged, except that it is capped at the new deadline.
+   */
   void extend(int slot, long deadline) {
     Check.that(deadline - deadlineNs(slot) >= 0, "a deadline moved closer (P18)", id(slot));
     page(slot).deadlineNs[at(slot)] = deadline;
@@ -205,19 +207,22 @@ final class DeadlineQueue {
     }
   }
 
-  /** Extends the deadlines that a pause has passed or come close to. Their leases stay due. */
+  /**
+   * Extends the deadlines that passed during a process pause or fall shortly after it. Due times
+   * are unchanged.
+   */
   void paused(long pauseNs, long nowNs, long arrivalNs) {
     pause = pause.next(pauseNs, nowNs, arrivalNs);
   }
 
-  /** Clears some flags of all leases. */
+  /** Clears the given flags on all leases. */
   void clearFlags(int flags) {
     for (int position = 0; position < size; position++) {
       set(heap[position], flags, false);
     }
   }
 
-  /** Returns whether a lease is in the queue, with a deadline at or before a time. */
+  /** Returns whether a lease is in the queue and its deadline is at or before {@code timeNs}. */
   boolean endsBy(long leaseId, long timeNs) {
     int slot = find(leaseId);
     return slot != NOT_FOUND && page(slot).deadlineNs[at(slot)] - timeNs <= 0;
@@ -246,17 +251,17 @@ final class DeadlineQueue {
   }
 
   /**
-   * Reads the remaining time of the leases in some consecutive slots.
+   * Reads the remaining time of the leases in a range of slots.
    *
-   * @param fromSlot 0, and then what the last call returned
-   * @param pairs gets an id and its remaining nanoseconds for each lease
+   * @param fromSlot 0 on the first call, and then the result of the previous call
+   * @param pairs receives each lease's ID, followed by its remaining nanoseconds
    * @return the next slot to read, or {@link #NOT_FOUND} after the last one
    */
   int remaining(int fromSlot, int slots, long nowNs, LongArrayList pairs) {
     int end = Math.min(fromSlot + slots, slotsUsed);
     for (int slot = fromSlot; slot < end; slot++) {
       int position = heapPosition(slot);
-      if (position >= 0 && position < size && heap[position] == slot) { // not a free slot
+      if (position >= 0 && position < size && heap[position] == slot) { // the slot is in use
         pairs.add(id(slot));
         pairs.add(deadlineNs(slot) - nowNs);
       }

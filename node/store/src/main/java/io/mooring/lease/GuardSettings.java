@@ -3,16 +3,20 @@ package io.mooring.lease;
 import io.mooring.outage.Outages;
 
 /**
- * What the lease clock needs to hold leases.
+ * The settings and dependencies of the expiry guard.
  *
- * @param percent share of all regularly renewed leases that may be lost together; 0 if only
+ * @param percent the percentage of all regularly renewed leases that may expire together; 0 if only
  *     prefixes are guarded
- * @param minLeases number of leases that may be lost together whatever their share is
- * @param keys finds locks, and the keys under the guarded prefixes
- * @param outages the member's record, which the lease clock keeps up to date
+ * @param minLeases the number of leases that may always expire together, regardless of the
+ *     percentage
+ * @param keys finds locks, and keys under the guarded prefixes
+ * @param outages the member's outage history, which {@link LeaseExpiry} keeps up to date
  */
 public record GuardSettings(int percent, int minLeases, LeaseKeys keys, Outages outages) {
 
-  /** A server's {@code minLeases}. Small clusters need prefixes for the guard to hold anything. */
+  /**
+   * The {@code minLeases} that a server uses. In a small cluster, the guard therefore defers expiry
+   * only for guarded prefixes.
+   */
   public static final int MIN_LEASES = 1_000;
 }

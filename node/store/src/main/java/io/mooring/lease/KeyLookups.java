@@ -12,10 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks up the keys of leases in batches, one batch at a time, so that the expiry guard occupies at
- * most one reader thread. Confined to the event loop of {@link LateLeases}.
+ * Looks up the keys of leases one batch at a time, so that the expiry guard occupies at most one
+ * reader thread. Confined to the event loop of {@link LateLeases}.
  *
- * @param <L> a lease; compared by identity
+ * @param <L> the lease type; compared by identity
  */
 final class KeyLookups<L> {
 
@@ -27,25 +27,31 @@ final class KeyLookups<L> {
   private final ToLongFunction<L> idOf;
   private final BiConsumer<L, Summary> found;
 
-  /** Leases stay in these queues until their look-up has succeeded. */
+  /** Leases stay in these queues until their lookup has succeeded. */
   private final Set<L> urgent = new LinkedHashSet<>();
 
   private final Set<L> routine = new LinkedHashSet<>();
   private boolean inFlight;
 
-  /** Creates empty queues; {@code found} gets the keys of each lease that is still queued. */
+  /**
+   * Creates empty queues. {@code found} receives the result for each lease that is still queued
+   * when its lookup completes.
+   */
   KeyLookups(LeaseKeys keys, ToLongFunction<L> idOf, BiConsumer<L, Summary> found) {
     this.keys = keys;
     this.idOf = idOf;
     this.found = found;
   }
 
-  /** Queues a lease whose batch follows the previous one without a pause. */
+  /** Queues a lease with high priority. Urgent batches run back to back. */
   void addUrgent(L lease) {
     urgent.add(lease);
   }
 
-  /** Queues a lease that waits for the urgent ones; {@link #start} reads one batch of these. */
+  /**
+   * Queues a lease behind all urgent ones. Each call to {@link #start} reads at most one routine
+   * batch.
+   */
   void addRoutine(L lease) {
     routine.add(lease);
   }
@@ -60,7 +66,7 @@ final class KeyLookups<L> {
     routine.clear();
   }
 
-  /** Starts the next batch, unless one is in flight. After a failure the next call repeats it. */
+  /** Starts the next batch, unless one is in flight. If a batch fails, the next call retries it. */
   void start() {
     Set<L> queue = urgent.isEmpty() ? routine : urgent;
     if (inFlight || queue.isEmpty()) {

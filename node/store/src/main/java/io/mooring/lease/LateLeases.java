@@ -24,25 +24,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leases that have missed their renewals, and what the {@link HoldPolicy} must know of them.
- * Off until it is {@link #enable enabled}. A renewal that comes late still saves a held lease.
+ * The lease side of the expiry guard. It tracks the leases that have missed their renewals, and
+ * what {@link HoldPolicy} needs to know about them. It does nothing until it is {@linkplain #enable
+ * enabled}. A lease whose expiry is deferred is <i>held</i>, and a late renewal can still save it.
  *
  * <pre>
- *             renewed in time             a quarter of                deadline, and
- *             for half a TTL              the TTL is left             the policy holds it
- *   ordinary ────────────────► regular ─────────────────► runs out ──────────────────► held
+ *             renewed on time             a quarter of                deadline passes, and
+ *             for half a TTL              the TTL is left             the policy defers expiry
+ *   ordinary ────────────────► regular ───────────────► running out ─────────────────► held
  *      ▲                                                      │                          │
  *      └────────────────────────── renewed ───────────────────┴──────────────────────────┘
  * </pre>
  *
- * <p>Clients renew after a third of the TTL, so healthy leases never run out, and an outage is seen
- * before its first lease expires. For example, 3,000 of 10,000 instances with a TTL of 60 s lose
- * their network. When the first lease should expire, 2,250 have less than 15 s left. A {@link Loss}
- * tells whether that is too many, among all leases or under a {@link GuardedPrefix}.
+ * <p>Clients renew after a third of the TTL, so a healthy lease never starts running out, and an
+ * outage is detected before its first lease expires. For example, suppose that 3,000 of 10,000
+ * instances with a 60 s TTL lose their network. When the first lease reaches its deadline, 2,250
+ * have less than 15 s left. A {@link Loss} decides whether that is too many, either among all
+ * leases or under a {@link GuardedPrefix}.
  *
- * <p>Every lease runs out, but only the regular ones are counted. The {@link Kind} of a lease
- * follows from its keys. They are read when it begins to run out, and again while it is held. A
- * lease whose keys are unknown is not held.
+ * <p>Any lease can be running out, but only regular ones count toward the loss. A lease's {@link
+ * Kind} depends on its keys, which are read when it starts running out and again while it is held.
+ * A lease whose keys are unknown is not held.
  *
  * <p>Owned by {@link Lessor}, and confined to its event loop.
  */
@@ -50,15 +52,15 @@ final class LateLeases {
 
   private static final Logger LOG = LoggerFactory.getLogger(LateLeases.class);
 
-  /** Least time between two reviews of the holds, and two batches of routine look-ups. */
+  /** Minimum interval between reviews of the deferrals, and between batches of routine lookups. */
   private static final long REVIEW_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** Age at which the keys of a held lease are read again: its client may have taken a lock. */
+  /** A held lease's keys are reread at this age, because its client may have acquired a lock. */
   private static final long KEYS_MAX_AGE_NS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The longest that a lease that was {@link RunningOut#noticedLate noticed late} waits for its
-   * keys.
+   * How long a lease that was {@linkplain RunningOut#noticedLate noticed late} may wait for its key
+   * lookup.
    */
   private static final long KEYS_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
 
@@ -66,23 +68,23 @@ final class LateLeases {
   private final DeadlineQueue queue;
   private final LeaseMeter meter;
 
-  /** Null while the guard is off. No lease becomes regular then. */
+  /** Null while the guard is disabled, in which case no lease becomes regular. */
   private @Nullable GuardSettings settings;
 
   private @Nullable KeyLookups<RunningOut> lookups;
 
-  /** By slot: when a lease was last renewed, granted or inherited. */
+  /** When each lease was last renewed, granted or inherited, indexed by slot. */
   private final LongArrayList seenNs = new LongArrayList();
 
-  /** By slot: the first of the renewals of a lease that have followed each other in time. */
+  /** When each lease's current streak of on-time renewals began, indexed by slot. */
   private final LongArrayList seriesStartNs = new LongArrayList();
 
-  /** The leases with the flag {@link Lessor#RUNNING_OUT}, by slot. */
+  /** The leases that have the {@link Lessor#RUNNING_OUT} flag, indexed by slot. */
   private final ObjectArrayList<@Nullable RunningOut> runningOut = new ObjectArrayList<>();
 
   private Loss all = allLeases(0, 0);
 
-  /** The groups of keys that have a lease which runs out. */
+  /** The key groups that have at least one lease that is running out. */
   private final Map<Group, Loss> groups = new LinkedHashMap<>();
 
   private long reviewedNs;
@@ -97,13 +99,16 @@ final class LateLeases {
     final int slot;
     final long beganNs;
 
-    /** Whether it was regular, and therefore counts in its groups. */
+    /** Whether the lease was regular, and therefore counts toward the loss in its groups. */
     boolean counted;
 
-    /** Whether less than an eighth of its TTL was left when it was noticed, as after a jump. */
+    /**
+     * Whether less than an eighth of its TTL was left when it was noticed, as happens after a clock
+     * jump.
+     */
     boolean noticedLate;
 
-    /** Whether it has been held for its grace. */
+    /** Whether its expiry has been deferred for the grace period after an outage. */
     boolean inGrace;
 
     long baseline;
@@ -120,7 +125,7 @@ final class LateLeases {
     }
   }
 
-  /** What a lease that runs out contributes to a group of keys. */
+  /** The contribution of a running-out lease to one key group. */
   private record Part(Group group, Loss loss, int keys, long baseline) {}
 
   LateLeases(Clock clock, DeadlineQueue queue, LeaseMeter meter) {
@@ -129,7 +134,7 @@ final class LateLeases {
     this.meter = meter;
   }
 
-  /** Turns the guard on, before any lease is renewed. */
+  /** Enables the guard. Must be called before any lease is renewed. */
   void enable(GuardSettings enabled) {
     settings = enabled;
     lookups = new KeyLookups<>(enabled.keys(), lease -> queue.id(lease.slot), this::keysFound);
@@ -137,14 +142,14 @@ final class LateLeases {
     reset();
   }
 
-  /** Forgets all leases, because this member does not lead any more. */
+  /** Forgets all leases, because this member is no longer the leader. */
   void reset() {
     forgetStates();
     seenNs.clear();
     seenNs.trim();
   }
 
-  /** Makes all leases ordinary ones. The caller clears their flags. */
+  /** Resets all leases to the ordinary state. The caller must clear their flags. */
   void forgetStates() {
     if (settings != null) {
       all = allLeases(settings.percent(), settings.minLeases());
@@ -170,9 +175,9 @@ final class LateLeases {
     return Check.present(lookups, "the expiry guard is off");
   }
 
-  // The states of a lease.
+  // Lease state transitions.
 
-  /** Records that the TTL of a lease starts now. */
+  /** Records that a lease's TTL starts now. */
   void started(int slot, long nowNs) {
     if (settings != null) {
       if (slot >= seenNs.size()) {
@@ -182,7 +187,10 @@ final class LateLeases {
     }
   }
 
-  /** Records a renewal, before the deadline moves and {@link Lessor#RENEWED} is set. */
+  /**
+   * Records a renewal. Must be called before the deadline is extended and {@link Lessor#RENEWED} is
+   * set.
+   */
   void renewing(int slot, long nowNs) {
     if (settings == null) {
       return;
@@ -212,7 +220,7 @@ final class LateLeases {
     forget(slot, false);
   }
 
-  /** Makes a lease an ordinary one again. */
+  /** Resets a lease to the ordinary state. */
   private void forget(int slot, boolean keepsKeys) {
     if (queue.has(slot, Lessor.RUNNING_OUT)) {
       RunningOut lease = runningOut(slot);
@@ -231,7 +239,9 @@ final class LateLeases {
     queue.set(slot, Lessor.REGULAR | Lessor.RUNNING_OUT, false);
   }
 
-  /** Returns when a lease has to be looked at: when it begins to run out, or at its deadline. */
+  /**
+   * Returns when a lease must next be checked: when it starts running out, or else at its deadline.
+   */
   long lookNs(int slot) {
     return mayRunOut(slot) ? runsOutNs(slot) : queue.deadlineNs(slot);
   }
@@ -241,8 +251,9 @@ final class LateLeases {
   }
 
   /**
-   * Counts a lease if it runs out from now on. The queue is in the order of time. So when the first
-   * of many leases comes to its deadline, all those that run out by then have been counted.
+   * Marks a lease as running out if it has just reached that point, and returns whether it did. The
+   * queue is processed in time order, so when the first of many leases reaches its deadline, all
+   * leases that are running out by then have been counted.
    */
   boolean beginsToRunOut(int slot, long nowNs) {
     if (!mayRunOut(slot) || runsOutNs(slot) - nowNs > 0) {
@@ -274,7 +285,7 @@ final class LateLeases {
     return TimeUnit.SECONDS.toNanos(queue.ttlSeconds(slot));
   }
 
-  // The keys of leases that run out.
+  // Keys of leases that are running out.
 
   private void keysFound(RunningOut lease, Summary keys) {
     if (lease.kind != null) {
@@ -311,14 +322,17 @@ final class LateLeases {
     part.loss.remove(part.keys, part.baseline);
     part.loss.addHealthy(keepsKeys ? part.keys : 0);
     if (part.loss.silentCount() == 0) {
-      part.loss.decide(clock.nowNs()); // logs the end of a hold
+      part.loss.decide(clock.nowNs()); // logs the end of a deferral
       groups.remove(part.group);
     }
   }
 
-  // Whether leases are held.
+  // Deferral decisions.
 
-  /** Returns for how much longer a lease that is past its deadline is held; 0 if it is not. */
+  /**
+   * Returns how much longer to defer the expiry of a lease that is past its deadline, or 0 not to
+   * defer it.
+   */
   long holdNs(int slot, long nowNs) {
     RunningOut lease = queue.has(slot, Lessor.RUNNING_OUT) ? runningOut(slot) : null;
     if (lease == null || lease.kind == null) {
@@ -370,8 +384,9 @@ final class LateLeases {
   }
 
   /**
-   * Returns whether a lease that may have a grace must not expire yet, because there was no time to
-   * read its keys. A lease that ran out in the usual way never waits.
+   * Returns whether expiry must wait for a key lookup, because the lease may qualify for a grace
+   * period and there has been no time to read its keys. A lease that was noticed on time never
+   * waits.
    */
   boolean awaitsKeys(int slot, long nowNs) {
     if (!queue.has(slot, Lessor.RUNNING_OUT)) {
@@ -384,13 +399,13 @@ final class LateLeases {
         && askPolicy(lease, Kind.RELAYED_LEASE, false, nowNs) > 0;
   }
 
-  /** Returns the slots of the leases that run out; none unless some are held. */
+  /** Returns the slots of all leases that are running out, or none if no lease is held. */
   IntStream mayBeHeld() {
     return IntStream.range(0, meter.held == 0 ? 0 : runningOut.size())
         .filter(slot -> runningOut.get(slot) != null);
   }
 
-  /** Records that a lease which is held is about to be renewed. */
+  /** Records that a held lease is about to be renewed. */
   void saved(int slot, long nowNs) {
     meter.saved.increment();
     RunningOut lease = runningOut(slot);
@@ -400,7 +415,10 @@ final class LateLeases {
     }
   }
 
-  /** Starts look-ups, and ends holds that are over. Called after the due leases. */
+  /**
+   * Starts key lookups, and ends deferrals that are over. Called after the due leases have been
+   * processed.
+   */
   void review(long nowNs) {
     if (settings == null || nowNs - reviewedNs < REVIEW_NS) {
       return;
@@ -414,6 +432,6 @@ final class LateLeases {
     boolean holdsAll = all.isHolding() && all.decide(nowNs);
     int leases = all.silentCount();
     int heldWithGroups = holdsAll ? leases : Math.min(leases, heldInGroups);
-    meter.held = Math.max(heldWithGroups, leasesInGrace); // a lease may be among both
+    meter.held = Math.max(heldWithGroups, leasesInGrace); // a lease may be in both counts
   }
 }

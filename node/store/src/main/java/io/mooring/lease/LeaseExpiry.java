@@ -37,29 +37,29 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renews leases while this member leads, and revokes those that were not renewed in time. Members
- * that do not lead keep no deadlines.
+ * Renews leases while this member is the leader, and revokes those that were not renewed in time.
+ * Other members track no deadlines.
  *
- * <p>Renewals are not written to the log. Instead the leader proves that it still leads, once for
- * all requests that wait, and then moves the deadlines in its {@link Lessor}. A lease is revoked
- * only after a proof that was requested after its deadline. By then each renewal that came in time
- * has been served, so none is overlooked.
+ * <p>Renewals are not written to the Raft log. Instead, the leader confirms its leadership with one
+ * ReadIndex for all waiting requests, and then extends the deadlines in its {@link Lessor}. A lease
+ * is revoked only after a ReadIndex that was requested after its deadline. By then every renewal
+ * that arrived in time has been served, so none is missed.
  *
- * <p>A proof waits until the machine has applied all that is committed, and a delete of a million
- * keys occupies the machine for seconds. After one tick, renewals therefore bypass the machine: see
- * {@link #bypassMachine}.
+ * <p>A ReadIndex waits until the state machine has applied all committed entries, and deleting a
+ * million keys keeps the state machine busy for seconds. After waiting for one tick, renewals
+ * therefore bypass it; see {@link #bypassMachine}.
  *
- * <p>Renewals that a follower forwards usually {@linkplain #renewForwarded carry their own proof},
- * and are served on arrival. The package comment has a diagram.
+ * <p>Renewals forwarded by a follower usually {@linkplain #renewForwarded confirm the leadership
+ * themselves}, and are served on arrival. The package comment has a diagram.
  *
  * <p>Runs on one event loop. The public methods may be called on any thread.
  */
 public final class LeaseExpiry implements LeaseSink {
 
-  /** Result of a renewal that came too late: the lease has expired and is being revoked. */
+  /** The result of a renewal that arrived too late: the lease has expired and is being revoked. */
   public static final long EXPIRING = -1;
 
-  /** Remaining time of a lease that does not exist. */
+  /** The remaining time reported for a lease that does not exist. */
   public static final long UNKNOWN = Long.MIN_VALUE;
 
   private static final long SETTLE_POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -67,22 +67,22 @@ public final class LeaseExpiry implements LeaseSink {
   private static final long MAX_STARTUP_EXTENSION_NS = TimeUnit.SECONDS.toNanos(30);
 
   private enum Kind {
-    /** Renew leases; the results are those of {@link Lessor#renew}. */
+    /** Renews the leases. See {@link Lessor#renew} for the results. */
     RENEW,
-    /** Return their remaining time; the results are those of {@link Lessor#remainingNs}. */
+    /** Reads the leases' remaining time. See {@link Lessor#remainingNs} for the results. */
     REMAINING
   }
 
   /**
-   * A request that waits for a proof of leadership.
+   * A request that is waiting for leadership to be confirmed.
    *
-   * @param ids the leases; frozen
-   * @param requestedNs when it was made, on the clock of the deadlines
+   * @param ids the lease IDs; must not be modified
+   * @param requestedNs when the request was made, on the lease deadline clock
    * @param timeoutNs when it stops waiting for a leader, on the event loop's clock
-   * @param confirmation null unless the request needs no further proof
-   * @param reply gets one result per id
+   * @param confirmation its own leadership confirmation, or null if it needs a ReadIndex
+   * @param reply receives one result per ID
    */
-  @SuppressWarnings("ArrayRecordComponent") // frozen, and identity is never compared
+  @SuppressWarnings("ArrayRecordComponent") // the array is never modified or compared
   private record Request(
       Kind kind,
       long[] ids,
@@ -92,7 +92,7 @@ public final class LeaseExpiry implements LeaseSink {
       Reply<long[]> reply) {}
 
   /**
-   * A proof of leadership for a single request.
+   * A leadership confirmation that is valid for a single request.
    *
    * @param unapplied see {@link Consensus#unappliedCommands}
    */
@@ -106,19 +106,20 @@ public final class LeaseExpiry implements LeaseSink {
   private final Mailbox<LeaseDelta> deltas;
   private final Mailbox<Request> requests;
 
-  /** Set when {@link #deltas} was full; the next tick loads the leases again. */
+  /** Set when {@link #deltas} overflows, which makes the next tick reload the leases. */
   private final AtomicBoolean deltasLost = new AtomicBoolean();
 
   /**
-   * Whether the lessor needs the changes of leases. Set before it loads a view, which is published
-   * before its changes are offered, so it misses none.
+   * Whether the lessor needs lease deltas. This is set before the lessor loads a view, and a view
+   * is published before its deltas are offered, so the lessor misses none.
    */
   private volatile boolean leading;
 
   private volatile @Nullable Outages outages;
   private volatile BooleanSupplier renewable = () -> true;
 
-  // The last term in which this member led while no client port was open, and since when.
+  // The last term in which this member was the leader while no member had its client ports open,
+  // and when that began.
   private long deferredTerm;
   private long deferredSinceNs;
 
@@ -129,10 +130,10 @@ public final class LeaseExpiry implements LeaseSink {
   private final RevocationWaiters revocationWaiters;
   private ArrayDeque<Request> waiting = new ArrayDeque<>();
 
-  /** The requests of the proof in flight. */
+  /** The requests covered by the ReadIndex in flight. */
   private ArrayDeque<Request> proving = new ArrayDeque<>();
 
-  // The sums of the pauses and of the jumps that observeTime has seen.
+  // The total process pause time and total clock offset that observeTime has already handled.
   private long pausedNs;
   private long offsetNs;
 
@@ -142,13 +143,13 @@ public final class LeaseExpiry implements LeaseSink {
   private boolean stopped;
 
   /**
-   * Prepares lease expiry; nothing runs before {@link #start}.
+   * Creates the lease expiry task. Nothing runs until {@link #start} is called.
    *
-   * @param loop the event loop that everything runs on
-   * @param clock that of the deadlines
-   * @param proposals takes expiries and checkpoints
-   * @param memberId this member's id
-   * @param expiryNs returns the time that this member has spent on applying expiries so far
+   * @param loop the event loop on which everything runs
+   * @param clock the clock for lease deadlines
+   * @param proposals used to propose expiries and checkpoints
+   * @param memberId this member's ID
+   * @param expiryNs returns the total time that this member has spent applying expiries
    */
   public LeaseExpiry(
       Loop loop,
@@ -171,29 +172,35 @@ public final class LeaseExpiry implements LeaseSink {
     this.revocationWaiters = new RevocationWaiters(replies, timing.maxWaiting());
   }
 
-  /** Lets the {@link HoldPolicy} hold leases. To be called before the first tick. */
+  /**
+   * Enables the expiry guard, which lets {@link HoldPolicy} defer expiry. Must be called before the
+   * first tick.
+   */
   public void enableGuard(GuardSettings settings) {
     lessor.enableGuard(settings);
     outages = settings.outages();
   }
 
-  /** See {@link Outages#silentMembers}; 0 unless the guard is enabled. */
+  /** Returns {@link Outages#silentMembers}, or 0 if the expiry guard is disabled. */
   public int silentMembers() {
     Outages observed = outages;
     return observed == null ? 0 : observed.silentMembers();
   }
 
   /**
-   * Makes a new leader start the leases' TTLs only once clients can renew them. To be called before
-   * the first tick.
+   * Makes a new leader wait until clients can renew before it starts the leases' TTLs. Must be
+   * called before the first tick.
    *
-   * @param anyMemberServes whether some member has its client ports open; must not block
+   * @param anyMemberServes whether any member has its client ports open; must not block
    */
   public void startTtlsWhen(BooleanSupplier anyMemberServes) {
     renewable = anyMemberServes;
   }
 
-  /** Starts the TTLs without waiting for the next tick, if this member leads. After the start. */
+  /**
+   * If this member is the leader, starts the TTLs without waiting for the next tick. Must be called
+   * after {@link #start}.
+   */
   public void clientPortsOpened() {
     loop.execute(
         () -> {
@@ -203,7 +210,7 @@ public final class LeaseExpiry implements LeaseSink {
         });
   }
 
-  /** Starts the ticks. */
+  /** Starts the periodic tick. */
   public void start() {
     loop.execute(
         () -> {
@@ -214,7 +221,7 @@ public final class LeaseExpiry implements LeaseSink {
         });
   }
 
-  /** Stops the ticks, and fails all requests that wait. */
+  /** Stops the periodic tick, and fails all waiting requests. */
   public void stop() {
     loop.execute(
         () -> {
@@ -227,12 +234,12 @@ public final class LeaseExpiry implements LeaseSink {
         });
   }
 
-  /** Returns the counts of renewals and expiries. */
+  /** Returns the renewal and expiry counters. */
   public LeaseMeter meter() {
     return meter;
   }
 
-  /** Returns how long an election may take to begin. */
+  /** Returns the election timeout, which is how long it may take for an election to begin. */
   public long electionTimeoutNs() {
     return timing.electionTimeoutNs();
   }
@@ -248,19 +255,19 @@ public final class LeaseExpiry implements LeaseSink {
    * Renews leases.
    *
    * @param caller the event loop on which the future completes
-   * @param ids frozen from now on
-   * @return for each lease its TTL in seconds, 0 if it does not exist, or {@link #EXPIRING}
+   * @param ids must not be modified after this call
+   * @return for each lease, its TTL in seconds, 0 if it does not exist, or {@link #EXPIRING}
    */
   public Future<long[]> renew(Loop caller, long[] ids) {
     return submit(caller, Kind.RENEW, ids, null);
   }
 
   /**
-   * Renews leases for a follower, like {@link #renew}. If the follower and this leader form a
-   * quorum, its message proves the leadership (R13). The message may have been delayed, so it
-   * proves nothing for other renewals, and it never allows an expiry.
+   * Like {@link #renew}, for renewals forwarded by a follower. If the follower and this leader form
+   * a quorum, the follower's message confirms the leadership (R13). The message may have been
+   * delayed, so it confirms nothing for other renewals, and never allows an expiry.
    *
-   * @param term the follower's, after the renewals arrived there
+   * @param term the follower's term, read after the renewals arrived there
    */
   public Future<long[]> renewForwarded(Loop caller, long[] ids, long followerId, long term) {
     return consensus
@@ -270,10 +277,11 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Reads the remaining time of a lease.
+   * Reads a lease's remaining time.
    *
    * @param caller the event loop on which the future completes
-   * @return nanoseconds, negative after the deadline; {@link #UNKNOWN} if the lease does not exist
+   * @return the time in nanoseconds, which is negative after the deadline, or {@link #UNKNOWN} if
+   *     the lease does not exist
    */
   public Future<Long> remainingNs(Loop caller, long leaseId) {
     return submit(caller, Kind.REMAINING, new long[] {leaseId}, null).map(results -> results[0]);
@@ -290,11 +298,11 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Reads the remaining time of all leases, without a proof of leadership.
+   * Reads the remaining time of all leases, without confirming leadership.
    *
    * @param caller the event loop on which the future completes
-   * @return pairs of an id and its remaining nanoseconds, in no order; empty unless this member
-   *     leads
+   * @return pairs of lease ID and remaining nanoseconds, in no particular order; empty unless this
+   *     member is the leader
    */
   public Future<long[]> remaining(Loop caller) {
     Reply<long[]> reply = Reply.on(caller);
@@ -303,12 +311,13 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Finds the leases that expire next, without a proof of leadership.
+   * Finds the leases that expire next, without confirming leadership.
    *
    * @param caller the event loop on which the future completes
-   * @param among ascending ids, frozen from now on; empty for all leases
-   * @return at most {@code limit} pairs of an id and its remaining nanoseconds, the next to expire
-   *     first; empty unless this member leads
+   * @param among the IDs to consider, in ascending order, or empty for all leases. Must not be
+   *     modified after this call
+   * @return up to {@code limit} pairs of lease ID and remaining nanoseconds, soonest first; empty
+   *     unless this member is the leader
    */
   public Future<long[]> next(Loop caller, long[] among, int limit) {
     Reply<long[]> reply = Reply.on(caller);
@@ -316,7 +325,7 @@ public final class LeaseExpiry implements LeaseSink {
     return reply.promise().future();
   }
 
-  /** Reads the remaining time of all leases, a few in each task. */
+  /** Reads the remaining time of all leases, a limited number per event loop task. */
   private final class RemainingTimes {
     private final Reply<long[]> reply;
     private final @Nullable NextExpiries selection;
@@ -350,11 +359,10 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Finds the leases that the expiry guard keeps past their deadline, without a proof of
-   * leadership.
+   * Finds the leases whose expiry the guard is deferring, without confirming leadership.
    *
    * @param caller the event loop on which the future completes
-   * @return at most {@link Limits#LISTED_HELD_LEASES} ids; empty unless this member leads
+   * @return up to {@link Limits#LISTED_HELD_LEASES} IDs; empty unless this member is the leader
    */
   public Future<long[]> held(Loop caller) {
     Promise<long[]> ids = caller.promise();
@@ -366,9 +374,9 @@ public final class LeaseExpiry implements LeaseSink {
    * Waits until an expired lease has been revoked.
    *
    * @param caller the event loop on which the future completes
-   * @param term of this member when it requested the renewal that came too late
-   * @return 0, the TTL that a late renewal returns. Fails if the revocation takes too long, and
-   *     with "leader changed" after that term, since the next leader starts the lease again.
+   * @param term this member's term when it requested the renewal that was too late
+   * @return 0, which is the TTL for a late renewal. Fails if the revocation times out. Fails with
+   *     "leader changed" if the term ends first, because the next leader restarts the lease
    */
   public Future<Long> gone(Loop caller, long leaseId, long term) {
     Reply<Long> reply = Reply.on(caller);
@@ -385,11 +393,11 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Does what is due without waiting for the ticks, as a test asks for.
+   * Processes all due work without waiting for a tick. For tests.
    *
    * @param caller the event loop on which the future completes
-   * @return true when the leases that have run out are revoked here; false if this member does not
-   *     lead, or has stopped leading before
+   * @return true once the expired leases have been revoked on this member; false if this member is
+   *     not the leader, or loses leadership first
    */
   public Future<Boolean> settled(Loop caller) {
     Promise<Boolean> led = caller.promise();
@@ -397,7 +405,10 @@ public final class LeaseExpiry implements LeaseSink {
     return led.future();
   }
 
-  /** Polls a {@link Lessor#settlement}; the term is 0 while a new leader keeps no deadlines yet. */
+  /**
+   * Polls a {@link Lessor#settlement}. {@code term} is 0 until a new leader starts tracking
+   * deadlines.
+   */
   private void settle(Promise<Boolean> led, long term, BooleanSupplier settlement) {
     if (!stopped) {
       expireDue();
@@ -415,7 +426,10 @@ public final class LeaseExpiry implements LeaseSink {
     }
   }
 
-  /** Returns the number of leases with a deadline; 0 unless leading. Only on the event loop. */
+  /**
+   * Returns the number of leases with a deadline, or 0 if this member is not the leader. Must be
+   * called on the event loop.
+   */
   int size() {
     return lessor.size();
   }
@@ -429,8 +443,9 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Looks whether this process has been paused, as by a signal or a hypervisor, or its clock has
-   * jumped. Called before anything is decided by a deadline, and at least once in each tick.
+   * Detects whether this process has been paused, for example by a signal or a hypervisor, or
+   * whether its clock has jumped. Called before every decision that depends on a deadline, and at
+   * least once per tick.
    */
   private void observeTime() {
     if (clock.offsetNs() != offsetNs) {
@@ -456,7 +471,8 @@ public final class LeaseExpiry implements LeaseSink {
     }
     followLeadership();
     if (lessor.term() != 0) {
-      // A load that is still running began before the changes were lost, so it has to end first.
+      // A load that is still running began before the deltas were lost, so it must finish before
+      // the reload starts.
       if (!lessor.isLoading() && deltasLost.getAndSet(false)) {
         lessor.reload();
       }
@@ -474,9 +490,9 @@ public final class LeaseExpiry implements LeaseSink {
   private void followLeadership() {
     RaftStatus status = consensus.status();
     lessor.observeLeader(status.term(), status.leaderId());
-    // Until an entry of its own term is applied here, a new leader may lack the last checkpoints
-    // of the leader before. A renewal may have reset the TTL of a lease there; with the old,
-    // shorter one this member would end the lease early.
+    // Until a new leader has applied an entry of its own term, it may be missing the previous
+    // leader's last checkpoints. One of those may have restored a lease's full TTL for a renewal.
+    // With the stale, shorter TTL, this member would expire the lease early.
     boolean caughtUp = consensus.view().appliedTerm() == status.term();
     long leadingTerm = status.leaderId() == memberId && caughtUp ? status.term() : 0;
     if (leadingTerm == lessor.term()) {
@@ -517,7 +533,7 @@ public final class LeaseExpiry implements LeaseSink {
             lessor.revoked(id, table.get(id));
             revocationWaiters.revoked(id);
           }
-          case CHECKPOINTED -> {} // the lessor proposed it
+          case CHECKPOINTED -> {} // proposed by the lessor itself
         }
       }
       lessor.knownUpTo(delta.appliedIndex());
@@ -560,8 +576,8 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Requests one proof of leadership for all requests that wait now, and serves them with it.
-   * Requests that arrive in the meantime wait for the next proof.
+   * Requests one ReadIndex for all currently waiting requests, and serves them when it completes.
+   * Requests that arrive in the meantime wait for the next one.
    */
   private void proveLeadership() {
     long term = lessor.term();
@@ -582,7 +598,7 @@ public final class LeaseExpiry implements LeaseSink {
                 extendAndFail(batch, term, proof.cause());
                 proofEnded();
               } else if (consensus.status().term() != term) {
-                waitAgain(batch); // the proof belongs to a term that has ended
+                waitAgain(batch); // the ReadIndex was requested in a term that has ended
                 proofEnded();
               } else {
                 serveProven(batch, term, requestedNs);
@@ -597,7 +613,9 @@ public final class LeaseExpiry implements LeaseSink {
     proveIfRequestsWait();
   }
 
-  /** Serves some requests, and the next ones in another task, so that the event loop stays free. */
+  /**
+   * Serves a confirmed batch, spread over several tasks so that the event loop stays responsive.
+   */
   private void serveProven(ArrayDeque<Request> batch, long term, long requestedNs) {
     if (term != lessor.term()) {
       waitAgain(batch);
@@ -612,7 +630,8 @@ public final class LeaseExpiry implements LeaseSink {
       return;
     }
     lessor.proven(requestedNs);
-    // Otherwise the next tick does it, and ends in one proposal the leases that many proofs would.
+    // If no expiry was waiting for this ReadIndex, leave the due leases to the next tick, which
+    // revokes them in one proposal instead of one per ReadIndex.
     if (lessor.awaitsProof()) {
       lessor.processDue();
     }
@@ -620,9 +639,9 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Serves the first requests of a queue. If the remaining TTL of a lease has been replicated, the
-   * next leader would start the lease with it. So before such a lease is renewed its replicated TTL
-   * is reset; otherwise the renewal would promise more time than the lease may get (P18).
+   * Serves requests from the head of a queue. If a lease has a checkpoint, the next leader would
+   * restart it with the checkpointed TTL. The checkpoint is therefore cleared before the lease is
+   * renewed. Otherwise, the renewal would promise more time than the lease might get (P18).
    */
   private void serveSome(ArrayDeque<Request> batch) {
     ArrayDeque<Request> checkpointed = new ArrayDeque<>();
@@ -674,10 +693,10 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Serves renewals while the machine is busy. A majority confirms the leader as usual, and the
-   * commands that the machine still has to apply are searched for grants and revocations. For all
-   * other leases the current view is as good as a newer one (P20): the lessor itself has proposed
-   * the expiries and checkpoints of this term, and has flagged their leases.
+   * Serves renewals while the state machine is busy. A quorum confirms the leader as usual, and the
+   * unapplied commands are then searched for grants and revocations. For any lease that those do
+   * not affect, the current view is as good as a newer one (P20), because the lessor itself
+   * proposed this term's expiries and checkpoints, and has flagged the leases involved.
    */
   private void bypassMachine() {
     if (bypassInFlight || (proving.isEmpty() && waiting.isEmpty())) {
@@ -705,7 +724,10 @@ public final class LeaseExpiry implements LeaseSink {
     return ids;
   }
 
-  /** Serves the renewals from before a confirmation that need nothing from the machine. */
+  /**
+   * Serves the renewals that arrived before the confirmation was requested and that need not wait
+   * for the state machine.
+   */
   private void serveUnaffected(Set<Long> affected, long term, long requestedNs) {
     if (!leadsIn(term)) {
       return;
@@ -728,7 +750,10 @@ public final class LeaseExpiry implements LeaseSink {
     }
   }
 
-  /** Serves a renewal unless one of its leases is affected or has a checkpoint to clear. */
+  /**
+   * Serves a renewal unless one of its leases is in {@code affected} or has a checkpoint to clear.
+   * Returns whether it was served.
+   */
   private boolean tryServeUnaffected(Request request, Set<Long> affected) {
     if (request.kind != Kind.RENEW) {
       return false;
@@ -763,8 +788,8 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Fails requests that this leader could not serve. The renewals among them move their deadlines
-   * all the same: they came in time, and the repeated ones may not.
+   * Fails requests that this leader could not serve. Renewals still extend their deadlines, because
+   * they arrived in time and their retries might not.
    */
   private void extendAndFail(ArrayDeque<Request> batch, long term, Throwable cause) {
     if (term == lessor.term()) {
@@ -785,12 +810,13 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Fails requests that wait while this member does not lead: at once if another member leads,
-   * since the caller can turn to it, and otherwise after the request timeout.
+   * Fails requests that are waiting while this member is not the leader. They fail immediately if
+   * another member is the leader, because the caller can retry there, and otherwise after the
+   * request timeout.
    */
   private void failStrandedRequests(long nowNs) {
     if (lessor.term() != 0) {
-      return; // the proof in flight has a timeout of its own
+      return; // the ReadIndex in flight has its own timeout
     }
     long leaderId = consensus.status().leaderId();
     boolean otherLeads = leaderId != 0 && leaderId != memberId;

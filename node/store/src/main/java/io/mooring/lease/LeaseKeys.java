@@ -6,39 +6,40 @@ import io.mooring.outage.HoldPolicy;
 import io.vertx.core.Future;
 import java.util.List;
 
-/** Reads what the expiry guard needs to know about the keys of leases. */
+/** Reads what the expiry guard needs to know about the keys attached to leases. */
 @FunctionalInterface
 public interface LeaseKeys {
 
   /**
-   * Keys that are counted together.
+   * A set of keys that are counted together.
    *
-   * @param prefix that of the rule, or of one of its directories
+   * @param prefix the rule's prefix, or one of the directories under it
    */
   record Group(GuardedPrefix rule, ByteString prefix) {}
 
   /**
-   * The part of a group that one lease has.
+   * One lease's share of a group.
    *
-   * @param keys the keys of the lease in the group, above 0
-   * @param groupKeys all keys of the group, with or without a lease
+   * @param keys the number of the lease's keys in the group; positive
+   * @param groupKeys the total number of keys in the group, with or without a lease
    */
   record Share(Group group, int keys, long groupKeys) {}
 
   /**
-   * The keys of one lease.
+   * A summary of one lease's keys.
    *
-   * @param kind a lock if any key makes it one; relayed if it has keys, and all of them are
-   * @param shares its keys under the {@link GuardedPrefix guarded prefixes}
+   * @param kind {@code LOCK} if any key is a lock, or {@code RELAYED_LEASE} if the lease has keys
+   *     and all of them are of that kind
+   * @param shares its keys under the {@linkplain GuardedPrefix guarded prefixes}
    */
   record Summary(HoldPolicy.Kind kind, List<Share> shares) {}
 
   /**
    * Looks up leases in the current state. Never blocks.
    *
-   * @param leaseIds frozen from now on
-   * @return completes on the loop of the lease clock, in the order of the ids; a failure may be
-   *     temporary
+   * @param leaseIds must not be modified after this call
+   * @return the summaries, in the order of the IDs. Completes on the lease event loop; a failure
+   *     may be transient
    */
   Future<List<Summary>> of(long[] leaseIds);
 }

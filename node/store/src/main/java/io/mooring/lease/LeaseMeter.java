@@ -2,7 +2,7 @@ package io.mooring.lease;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts renewals and expiries of leases while this member leads. Any thread may read it. */
+/** Counts lease renewals and expiries while this member is the leader. Any thread may read it. */
 public final class LeaseMeter {
 
   /** The number of renewals granted. */
@@ -14,15 +14,15 @@ public final class LeaseMeter {
   /** The number of held leases that were renewed after all. */
   public final LongAdder saved = new LongAdder();
 
-  /** Leases that have not been renewed in time, while their expiry is held. */
+  /** The number of leases that missed their renewal while the guard is deferring expiry. */
   volatile int held;
 
-  /** Leases that were due: the work of the lease clock. */
+  /** The number of due leases processed, which measures the lessor's workload. */
   final LongAdder checked = new LongAdder();
 
   LeaseMeter() {}
 
-  /** Returns the number of leases that are held now, or will be held soon. */
+  /** Returns the number of leases whose expiry is being deferred, or soon will be. */
   public int held() {
     return held;
   }

@@ -4,24 +4,24 @@ import io.mooring.base.TimeoutPolicy;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Intervals and limits of {@link LeaseExpiry}.
+ * Intervals and limits for {@link LeaseExpiry}.
  *
- * @param tickNs interval between two checks for leases that are due
- * @param electionTimeoutNs added to the deadline of every lease when this member becomes leader,
+ * @param tickNs the interval between checks for due leases
+ * @param electionTimeoutNs added to every lease's deadline when this member becomes the leader,
  *     because leases cannot be renewed during an election
  * @param requestTimeoutNs how long a request waits for a leader, or for a revocation in progress
- * @param batchLeases maximum number of leases that one proposal revokes; it is smaller while
- *     applying them takes long
- * @param proposalsInFlight maximum number of revoking proposals in flight
- * @param checkpointNs longest interval between two checkpoints of a lease; it is shorter while
- *     leaders change often
- * @param checkpointLeases maximum number of leases in one checkpoint proposal
- * @param checkpointTtlSeconds shortest TTL of which the remaining time is replicated. A lease with
- *     a shorter one starts anew when the leader changes. This delays its expiry little, and saves
- *     writes just after the change, when a registry renews all of its leases anyway.
- * @param turnLeases maximum number of leases that one task of the event loop loads or checks;
- *     renewals wait for that task
- * @param maxWaiting maximum number of queued requests, and of queued lease changes
+ * @param batchLeases the maximum number of leases that one proposal revokes. Batches shrink when
+ *     they are slow to apply
+ * @param proposalsInFlight the maximum number of expiry proposals in flight
+ * @param checkpointNs the maximum interval between a lease's checkpoints. The interval shrinks when
+ *     the leader changes frequently
+ * @param checkpointLeases the maximum number of leases in one checkpoint proposal
+ * @param checkpointTtlSeconds the minimum TTL for a lease to be checkpointed. A shorter lease
+ *     restarts with its full TTL when the leader changes. That barely delays its expiry, and saves
+ *     writes right after the change, when a registry renews all its leases anyway
+ * @param turnLeases the maximum number of leases that one event loop task loads or checks. Renewals
+ *     have to wait for that task
+ * @param maxWaiting the maximum number of queued requests, and separately of queued lease deltas
  */
 public record LeaseTiming(
     long tickNs,
@@ -35,7 +35,10 @@ public record LeaseTiming(
     int turnLeases,
     int maxWaiting) {
 
-  /** Returns a server's settings. The request timeout is etcd's: 5 s and two election timeouts. */
+  /**
+   * Returns the settings that a server uses. As in etcd, the request timeout is 5 s plus two
+   * election timeouts.
+   */
   public static LeaseTiming of(long electionTimeoutNs) {
     return new LeaseTiming(
         TimeUnit.MILLISECONDS.toNanos(100),

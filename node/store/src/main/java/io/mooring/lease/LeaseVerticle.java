@@ -10,20 +10,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds the lease clock and the other periodic tasks of a member to one event loop. It is not the
- * loop of Raft: a new leader that loads a million leases must not miss a heartbeat.
+ * Binds lease expiry and a member's other periodic tasks to one event loop. It is separate from the
+ * Raft event loop, so that a new leader does not miss a heartbeat while loading a million leases.
  *
- * @param <T> the tasks, which are built on that loop
+ * @param <T> the tasks, which are created on that event loop
  */
 public final class LeaseVerticle<T extends LeaseVerticle.Tasks> extends VerticleBase {
 
-  /** The periodic tasks of a member. Both methods return at once; any thread may call them. */
+  /**
+   * A member's periodic tasks. Both methods return immediately, and may be called on any thread.
+   */
   public interface Tasks {
 
-    /** Starts those that also run while the member waits for a quorum. */
+    /** Starts the tasks that run even while the member is waiting for a quorum. */
     void start();
 
-    /** Stops all of them, each by a task on its loop. */
+    /** Stops all tasks, by queuing each one's shutdown on its event loop. */
     void stop();
   }
 
@@ -34,17 +36,18 @@ public final class LeaseVerticle<T extends LeaseVerticle.Tasks> extends Verticle
   private volatile @Nullable Deployed<T> deployed;
 
   /**
-   * Prepares the verticle; it starts when it is deployed.
+   * Creates the verticle, which starts when it is deployed.
    *
-   * @param fatal ends the member when a task throws: a clock that stands still would do more harm
-   * @param builder builds the tasks for the event loop, on that loop
+   * @param fatal stops the member if a task throws, because running on with lease expiry stalled
+   *     would do more harm
+   * @param builder creates the tasks for the event loop; called on that event loop
    */
   public LeaseVerticle(FatalHandler fatal, Function<VertxLoop, T> builder) {
     this.fatal = fatal;
     this.builder = builder;
   }
 
-  /** Completes when the tasks exist and those that always run have started. */
+  /** Completes once the tasks have been created and {@link Tasks#start} has been called. */
   @Override
   public Future<?> start() {
     VertxLoop loop = new VertxLoop(context, "lease", fatal);
@@ -54,17 +57,17 @@ public final class LeaseVerticle<T extends LeaseVerticle.Tasks> extends Verticle
     return Future.succeededFuture();
   }
 
-  /** Completes when no task runs any more and every waiting request has failed. */
+  /** Completes once all tasks have stopped and all waiting requests have failed. */
   @Override
   public Future<?> stop() {
     tasks().stop();
     VertxLoop loop = deployed().loop();
     Promise<Void> stopped = loop.promise();
-    loop.execute(stopped::complete); // after the tasks with which the others stop
+    loop.execute(stopped::complete); // runs after the shutdown tasks queued above
     return stopped.future();
   }
 
-  /** Returns what the builder has made. Any thread, once deployed. */
+  /** Returns the tasks that the builder created. May be called on any thread after deployment. */
   public T tasks() {
     return deployed().tasks();
   }

@@ -24,43 +24,46 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the deadlines of all leases for one term of leadership, like etcd's lessor
+ * Tracks the deadlines of all leases during one leadership term, like etcd's lessor
  * (server/lease/lessor.go). {@link #promote} loads them, and {@link #renew} extends them. {@link
- * #processDue} proposes to revoke the leases that have expired, and passes the others to the {@link
- * Checkpointer}. This class owns the queue of deadlines and the flags of the leases in it.
+ * #processDue} proposes the revocation of expired leases, and passes other due leases to the {@link
+ * Checkpointer}. This class owns the deadline queue and the flags of the leases in it.
  *
- * <p>Proposals are limited in size and number. Each one contains two numbers that keep it from
+ * <p>Proposals are limited in size and number. Each carries two values that prevent it from
  * revoking the wrong leases:
  *
  * <ul>
- *   <li>the term: in any other term the machine ignores the proposal (L5);
- *   <li>the log index up to which this member knew all grants: the machine skips a lease that was
- *       granted later under the same id (P18).
+ *   <li>the term, because the state machine ignores a proposal that is committed in any other term
+ *       (L5);
+ *   <li>the log index up to which this member had seen all grants, because the state machine skips
+ *       a lease that was granted later under the same ID (P18).
  * </ul>
  *
- * <p>If a proposal fails, or is applied only in part, the remaining leases are due again. Confined
+ * <p>If a proposal fails or is only partly applied, the remaining leases become due again. Confined
  * to the event loop of {@link LeaseExpiry}.
  */
 final class Lessor {
 
   // Flags of a lease in the queue.
 
-  /** A revocation has been proposed, so the lease cannot be renewed any more. */
+  /** A revocation has been proposed, so the lease can no longer be renewed. */
   private static final int REVOKING = 1;
 
-  /** A remaining TTL has been proposed, and may be replicated. */
+  /** A checkpoint has been proposed, and may have been committed. */
   static final int CHECKPOINTED = 2;
 
   /** The lease has been renewed in this term. */
   static final int RENEWED = 4;
 
-  /** {@link LateLeases} saw the lease renewed regularly, and it does not run out. */
+  /** {@link LateLeases} has seen the lease renewed regularly, and it is not running out. */
   static final int REGULAR = 8;
 
-  /** {@link LateLeases} counts the lease among those that run out. */
+  /**
+   * {@link LateLeases} tracks the lease as running out, with less than a quarter of its TTL left.
+   */
   static final int RUNNING_OUT = 16;
 
-  /** The lease is from before this term, and has not been renewed in it. */
+  /** The lease predates this term, and has not been renewed in it. */
   static final int INHERITED = 32;
 
   private final Loop loop;
@@ -75,36 +78,37 @@ final class Lessor {
   private final DeadlineQueue queue = new DeadlineQueue();
   private final LateLeases late;
 
-  /** Number of renewals that wait for {@link #clearCheckpoints}, by lease id. */
+  /** The number of renewals waiting for {@link #clearCheckpoints}, by lease ID. */
   private final Long2IntOpenHashMap pinned = new Long2IntOpenHashMap();
 
-  /** The term in which this member leads and keeps deadlines; 0 while it does not. */
+  /** The term in which this member is the leader and tracks deadlines, or 0 if it is not. */
   private long term;
 
-  /** The leases of a view that are still to be loaded; null when all of them are. */
+  /** A cursor over the leases that remain to be loaded, or null if no load is in progress. */
   private @Nullable TreeCursor<Lease> loading;
 
   private int revocationsInFlight;
 
-  /** When the newest proof of leadership was requested. Renewals from before it are served. */
+  /** When the latest successful ReadIndex was requested. All earlier renewals have been served. */
   private long provenNs;
 
   private boolean awaitsProof;
 
-  /** Whether another task will go on with the leases that are due. */
+  /** Whether a task has been queued to continue processing due leases. */
   private boolean continuing;
 
-  /** Latest due time of a postponed lease. */
+  /** The latest due time assigned to a postponed lease. */
   private long lineNs;
 
-  /** Log index up to which all grants and revocations are in the queue. */
+  /** The log index up to which the queue reflects all grants and revocations. */
   private long knownIndex;
 
   /**
-   * Creates a lessor without leases.
+   * Creates a lessor with no leases.
    *
    * @param expiryNs see {@link LeaseExpiry}
-   * @param observeTime calls {@link #paused} or {@link #jumped} if either has just happened
+   * @param observeTime calls {@link #paused} or {@link #jumped} if the process has just been paused
+   *     or its clock has just jumped
    */
   Lessor(
       Loop loop,
@@ -132,7 +136,7 @@ final class Lessor {
     late.enable(settings);
   }
 
-  /** Returns the term in which this member keeps deadlines, or 0. */
+  /** Returns the term in which this member tracks deadlines, or 0. */
   long term() {
     return term;
   }
@@ -143,23 +147,24 @@ final class Lessor {
   }
 
   /**
-   * Reads the remaining time of as many leases as one task may look at; see {@link
+   * Reads the remaining time of as many leases as one task may process. See {@link
    * DeadlineQueue#remaining}.
    */
   int remaining(int fromSlot, long nowNs, LongArrayList pairs) {
     return queue.remaining(fromSlot, timing.turnLeases(), nowNs, pairs);
   }
 
-  /** Takes note of the current leader, 0 for none; called on every tick. */
+  /** Records the current leader, or 0 if there is none. Called on every tick. */
   void observeLeader(long currentTerm, long leaderId) {
     checkpointer.observeLeader(currentTerm, leaderId);
   }
 
   /**
-   * Begins a term as leader. Each lease gets its replicated remaining TTL, or else its whole TTL,
-   * and an election timeout on top, because it could not be renewed during the election (L4).
+   * Starts a term as the leader. Each lease gets its checkpointed TTL, or its full TTL if it has no
+   * checkpoint. One election timeout is added, because the lease could not be renewed during the
+   * election (L4).
    *
-   * @param startupNs replaces that election timeout if it is longer
+   * @param startupNs added instead of the election timeout if it is longer
    */
   void promote(long newTerm, long startupNs) {
     Check.that(term == 0 && newTerm != 0, "promoted twice", term, newTerm);
@@ -173,7 +178,7 @@ final class Lessor {
     load(Math.max(timing.electionTimeoutNs(), startupNs));
   }
 
-  /** Ends the term. All deadlines are forgotten: only a leader may end leases. */
+  /** Ends the term and discards all deadlines, because only the leader may expire leases. */
   void demote() {
     term = 0;
     checkpointer.demote();
@@ -183,14 +188,13 @@ final class Lessor {
     late.reset();
   }
 
-  // Which leases exist.
+  // Tracking the set of leases.
 
-  /** Returns whether the leases of a view are still being loaded. */
   boolean isLoading() {
     return loading != null;
   }
 
-  /** Loads the leases that are missing in the queue, after changes have been lost. */
+  /** Loads any leases that are missing from the queue because deltas were lost. */
   void reload() {
     load(0);
   }
@@ -202,10 +206,10 @@ final class Lessor {
     loadSome(loading, extraNs);
   }
 
-  /** Loads a few leases, and the next ones in another task, so that the event loop stays free. */
+  /** Loads the leases in several tasks, so that the event loop stays responsive. */
   private void loadSome(TreeCursor<Lease> from, long extraNs) {
     if (loading != from) {
-      return; // another term has begun, or another load
+      return; // superseded by another term or another load
     }
     View view = consensus.view();
     for (int i = 0; i < timing.turnLeases(); i++) {
@@ -213,7 +217,7 @@ final class Lessor {
         loading = null;
         return;
       }
-      // The lease may have been revoked since the load began, or already be in the queue.
+      // The lease may have been revoked since the load began, or may already be in the queue.
       Lease lease = view.leases().get(from.value().id());
       if (lease != null && queue.find(lease) == DeadlineQueue.NOT_FOUND) {
         add(lease, extraNs);
@@ -222,7 +226,10 @@ final class Lessor {
     loop.execute(() -> loadSome(from, extraNs));
   }
 
-  /** Adds a lease; {@code extraNs} is above 0 exactly for those of a new term. */
+  /**
+   * Adds a lease. {@code extraNs} is positive if and only if the lease is inherited from an earlier
+   * term.
+   */
   private int add(Lease lease, long extraNs) {
     remove(lease.id());
     int slot = queue.schedule(lease, clock.nowNs() + seconds(lease.effectiveSeconds()) + extraNs);
@@ -242,10 +249,10 @@ final class Lessor {
   }
 
   /**
-   * Adds a lease that has been granted.
+   * Adds a newly granted lease.
    *
-   * @param current the lease that has the granted id now; null if it has been revoked. It may be a
-   *     later lease than the granted one.
+   * @param current the lease that currently has the granted ID, which may come from a later grant;
+   *     null if it has been revoked
    */
   void granted(@Nullable Lease current) {
     if (term != 0 && current != null && queue.find(current) == DeadlineQueue.NOT_FOUND) {
@@ -253,7 +260,7 @@ final class Lessor {
     }
   }
 
-  /** Removes a lease that has been revoked, unless the queue has a later one with the same id. */
+  /** Removes a revoked lease, unless the queue already has a later lease with the same ID. */
   void revoked(long leaseId, @Nullable Lease current) {
     batchSize.countRevoked();
     if (current == null || queue.find(current) == DeadlineQueue.NOT_FOUND) {
@@ -261,15 +268,15 @@ final class Lessor {
     }
   }
 
-  /** Takes note that the queue has all grants and revocations up to a log index. */
+  /** Records that the queue reflects all grants and revocations up to a log index. */
   void knownUpTo(long appliedIndex) {
     knownIndex = Math.max(knownIndex, appliedIndex);
   }
 
   /**
-   * Returns the slot of a lease, or {@link DeadlineQueue#NOT_FOUND} if it does not exist. A lease
-   * that is not in the queue yet is added: the view is ahead of the changes, and those may be lost.
-   * For the same reason an id alone does not identify a lease.
+   * Returns a lease's slot, or {@link DeadlineQueue#NOT_FOUND} if the lease does not exist. A lease
+   * that is not in the queue yet is added, because the view is published before its deltas, and
+   * deltas may be lost. For the same reason, an ID alone does not identify a lease.
    */
   private int slot(LeaseTable table, long leaseId) {
     Lease lease = table.get(leaseId);
@@ -282,10 +289,11 @@ final class Lessor {
         : add(lease, loading == null ? 0 : timing.electionTimeoutNs());
   }
 
-  // Requests of clients.
+  // Client requests.
 
   /**
-   * Looks up leases for the following methods. The slots are valid until the next look-up or task.
+   * Looks up the slots to pass to the methods below. They are valid until the next lookup or event
+   * loop task.
    */
   int[] slots(long[] leaseIds) {
     LeaseTable table = consensus.view().leases();
@@ -297,10 +305,10 @@ final class Lessor {
   }
 
   /**
-   * Renews a lease. The caller has proven that this member leads.
+   * Renews a lease. The caller must have confirmed that this member is the leader.
    *
-   * @param requestedNs when the renewal was requested; the proof may have taken longer than the
-   *     lease had left
+   * @param requestedNs when the renewal was requested. This decides whether it was in time, because
+   *     the confirmation may have taken longer than the lease had left
    * @return the granted TTL in seconds, 0 if the lease does not exist, or {@link
    *     LeaseExpiry#EXPIRING}
    */
@@ -313,8 +321,8 @@ final class Lessor {
   }
 
   /**
-   * Moves the deadline of a lease like {@link #renew}. This alone needs no proof of leadership,
-   * since it guarantees nothing to a client.
+   * Extends a lease's deadline like {@link #renew}. On its own this needs no leadership
+   * confirmation, because it promises nothing to a client.
    */
   long extend(int slot, long requestedNs) {
     if (slot == DeadlineQueue.NOT_FOUND) {
@@ -335,7 +343,7 @@ final class Lessor {
     queue.set(slot, INHERITED, false);
     long ttlSeconds = queue.ttlSeconds(slot);
     long deadlineNs = nowNs + seconds(ttlSeconds);
-    if (deadlineNs - queue.deadlineNs(slot) >= 0) { // what promote() added may reach further
+    if (deadlineNs - queue.deadlineNs(slot) >= 0) { // promote() may have set a later deadline
       queue.extend(slot, deadlineNs);
     }
     queue.dueBy(slot, late.lookNs(slot));
@@ -352,7 +360,7 @@ final class Lessor {
     return remainingNs < 0 && isHeld(slot, nowNs) ? 0 : remainingNs;
   }
 
-  /** Returns the ids of leases that the guard keeps past their deadline, up to a limit. */
+  /** Returns up to {@code limit} IDs of leases whose expiry the guard is deferring. */
   long[] held(int limit) {
     long nowNs = clock.nowNs();
     return late.mayBeHeld()
@@ -362,19 +370,19 @@ final class Lessor {
         .toArray();
   }
 
-  /** Returns whether a lease that is past its deadline is kept by the guard. */
+  /** Returns whether the guard is deferring the expiry of a lease that is past its deadline. */
   private boolean isHeld(int slot, long nowNs) {
     return !queue.has(slot, REVOKING) && late.holdNs(slot, nowNs) > 0;
   }
 
-  /** Returns whether a lease that can still be renewed may have a replicated remaining TTL. */
+  /** Returns whether a lease can still be renewed and may have a checkpoint. */
   boolean hasCheckpoint(int slot) {
     return slot != DeadlineQueue.NOT_FOUND
         && queue.has(slot, CHECKPOINTED)
         && !queue.has(slot, REVOKING);
   }
 
-  /** Gives the leases back what a pause of this process has taken from them, see {@link Pause}. */
+  /** Compensates the leases for time lost while this process was paused. See {@link Pause}. */
   void paused(long pauseNs) {
     if (term != 0) {
       queue.paused(pauseNs, clock.nowNs(), timing.requestTimeoutNs());
@@ -382,8 +390,8 @@ final class Lessor {
   }
 
   /**
-   * Forgets which leases were renewed regularly, since a jump of the clock is no loss of clients.
-   * Only the grace after an outage of the cluster goes on.
+   * Forgets which leases were renewed regularly, because a clock jump does not mean that clients
+   * have been lost. Only the grace period after a cluster outage continues to apply.
    */
   void jumped() {
     late.forgetStates();
@@ -391,8 +399,8 @@ final class Lessor {
   }
 
   /**
-   * Returns a test of whether the leases that have run out by now are revoked or held, and the
-   * checkpoints that are due by now are replicated.
+   * Returns a condition that becomes true once every lease that is now past its deadline has been
+   * revoked or had its expiry deferred, and every checkpoint that is now due has been replicated.
    */
   BooleanSupplier settlement() {
     long nowNs = clock.nowNs();
@@ -400,7 +408,7 @@ final class Lessor {
     LeaseTable table = consensus.view().leases();
     for (TreeCursor<Lease> all = table.cursor(); all.next(); ) {
       long id = all.value().id();
-      slot(table, id); // the news of a grant may still be on its way
+      slot(table, id); // adds the lease if its grant delta has not arrived yet
       if (queue.endsBy(id, nowNs)) {
         over.add(id);
       }
@@ -411,33 +419,38 @@ final class Lessor {
     };
   }
 
-  // Leases that are due.
+  // Processing due leases.
 
   /**
-   * Takes note that this member has proven that it leads, and that its machine keeps up.
+   * Records a successful ReadIndex, which shows that this member is the leader and that its state
+   * machine has caught up.
    *
-   * @param requestedNs when it requested the proof; all renewals from before have been served
+   * @param requestedNs when the ReadIndex was requested. All earlier renewals must have been served
    */
   void proven(long requestedNs) {
     provenNs = requestedNs - provenNs > 0 ? requestedNs : provenNs;
   }
 
   /**
-   * Returns whether a lease is past its deadline, but is kept until there is a newer proof of
-   * leadership. A leader that cannot prove it, because its disk hangs or the other members are out
-   * of reach, cannot serve renewals either. It must not end a lease whose renewal came in time.
+   * Returns whether a lease is past its deadline but cannot expire until a newer ReadIndex
+   * succeeds. A leader that cannot confirm its leadership, because its disk hangs or the other
+   * members are unreachable, cannot serve renewals either. It must not expire a lease whose renewal
+   * arrived in time.
    */
   boolean awaitsProof() {
     return awaitsProof;
   }
 
-  /** Schedules a lease for its next checkpoint, unless something else comes first. */
+  /**
+   * Schedules a lease for whichever comes first: its next checkpoint, the start of running out, or
+   * its deadline.
+   */
   private void scheduleNextLook(int slot, long extraNs) {
     queue.dueAt(slot, late.lookNs(slot));
     checkpointer.schedule(slot, clock.nowNs() + extraNs);
   }
 
-  /** Proposes revocations and checkpoints for the leases that are due, as far as limits allow. */
+  /** Proposes revocations and checkpoints for the due leases, as far as the limits allow. */
   void processDue() {
     Check.that(term != 0, "expiry without leading (P21)", term);
     observeTime.run();
@@ -456,7 +469,7 @@ final class Lessor {
     }
     if (!due.mustWait && !continuing && queue.isDue(clock.nowNs())) {
       continuing = true;
-      loop.execute(this::continueDue); // after the renewals that have arrived
+      loop.execute(this::continueDue); // lets queued renewals run first
     }
   }
 
@@ -467,14 +480,17 @@ final class Lessor {
     }
   }
 
-  /** Decides about the leases that are due, and collects what one task proposes. */
+  /** Decides what to do with each due lease, and collects the proposals for one task. */
   private final class DueLeases implements DeadlineQueue.Handler {
 
     final LeaseTable table = consensus.view().leases();
     final List<Long> expired = new ArrayList<>();
     final List<LeaseCheckpoint> checkpoints = new ArrayList<>();
 
-    /** Whether the first lease has to wait, and the whole queue behind it. */
+    /**
+     * Whether the lease at the head of the queue has to wait, which also blocks all leases behind
+     * it.
+     */
     boolean mustWait;
 
     @Override
@@ -483,9 +499,9 @@ final class Lessor {
       long id = queue.id(slot);
       Lease lease = table.get(id);
       if (lease == null) {
-        remove(id); // revoked by a client; the change has not arrived here yet
+        remove(id); // revoked by a client, but the delta has not arrived yet
       } else if (queue.find(lease) != slot) {
-        // The id was revoked and granted again: this deadline belongs to the older lease (P18).
+        // The ID was revoked and granted again, so this deadline belongs to the older lease (P18).
         add(lease, 0);
       } else if (late.beginsToRunOut(slot, nowNs)) {
         scheduleNextLook(slot, 0);
@@ -495,7 +511,7 @@ final class Lessor {
           queue.dueBy(slot, endOfLine(nowNs));
         }
       } else if (pinned.containsKey(id)) {
-        queue.dueAt(slot, nowNs + timing.tickNs()); // a renewal that came in time is in progress
+        queue.dueAt(slot, nowNs + timing.tickNs()); // a renewal that arrived in time is in progress
       } else {
         mustWait = !expire(slot, nowNs);
       }
@@ -504,14 +520,17 @@ final class Lessor {
           && checkpoints.size() < timing.checkpointLeases();
     }
 
-    /** Collects a lease for revocation, unless it has to wait. */
+    /**
+     * Collects a lease for revocation, or postpones it for the expiry guard. Returns false if the
+     * whole queue has to wait.
+     */
     private boolean expire(int slot, long nowNs) {
       if (queue.deadlineNs(slot) - provenNs > 0) {
         awaitsProof = true;
         return false;
       }
       if (revocationsInFlight >= timing.proposalsInFlight()) {
-        return false; // continues when a proposal completes
+        return false; // resumes when a proposal completes
       }
       if (!queue.has(slot, REVOKING)) {
         long holdNs = late.holdNs(slot, nowNs);
@@ -553,8 +572,8 @@ final class Lessor {
   }
 
   private void expiryCompleted(List<Long> ids, boolean applied) {
-    // The machine revokes as many leases as fit into one command: the others are due at once.
-    // After a failure all of them are due a little later.
+    // The state machine may stop early to limit the work per command. The leases that it did not
+    // revoke are due again immediately. After a failure, all are due again one tick later.
     long retryNs = clock.nowNs() + (applied ? 0 : timing.tickNs());
     LeaseTable table = consensus.view().leases();
     int revoked = 0;
@@ -579,8 +598,8 @@ final class Lessor {
   }
 
   /**
-   * Returns when a lease that has to wait is due again. Each gets a time of its own, no earlier
-   * than that of the lease before. So a million leases may wait, and each task looks at a few of
+   * Returns the next due time for a postponed lease. Each lease gets its own time, after that of
+   * the previous one. Even if a million leases are postponed, each task then checks only a few of
    * them.
    */
   private long endOfLine(long nowNs) {
@@ -591,8 +610,8 @@ final class Lessor {
   }
 
   /**
-   * Keeps leases from expiring and from getting a checkpoint until {@link #unpin}, because their
-   * renewal has to wait. A checkpoint would have the time from before the renewal (P18).
+   * Prevents leases from expiring or being checkpointed until {@link #unpin}, because their renewal
+   * has to wait. A checkpoint would record the remaining time from before the renewal (P18).
    */
   void pin(long[] leaseIds) {
     for (long id : leaseIds) {
@@ -600,7 +619,7 @@ final class Lessor {
     }
   }
 
-  /** Reverts one {@link #pin} of this term. */
+  /** Undoes one {@link #pin} from this term. */
   void unpin(long[] leaseIds) {
     for (long id : leaseIds) {
       if (pinned.addTo(id, -1) == 1) {
@@ -616,18 +635,21 @@ final class Lessor {
 
   static long seconds(long count) {
     Check.that(count > 0, "a TTL is positive", count);
-    return TimeUnit.SECONDS.toNanos(count); // the longest TTL, 9e9 s, saturates
+    return TimeUnit.SECONDS.toNanos(count); // the longest TTL, 9e9 s, just fits in a long
   }
 
   /**
-   * How many leases one proposal revokes. All later writes and renewals wait while it is applied,
-   * so it should take about {@link #BUDGET_NS}. Some leases have one key, and others thousands.
-   * Therefore the size begins small, and follows from the time that the last proposals took for
-   * each lease. This leads to 500 leases of 10 µs, or to 5 leases of 1 ms.
+   * Adapts the number of leases that one proposal revokes. Later writes and renewals wait while a
+   * proposal is applied, so it should take about {@link #BUDGET_NS}. Some leases have one key and
+   * others have thousands, so the batch size starts small and then follows the measured time per
+   * lease. For example, it settles at 500 leases if each takes 10 µs, or at 5 if each takes 1 ms.
    */
   private static final class BatchSize {
 
-    /** With less, 100,000 leases take longer to expire; with more, renewals wait longer. */
+    /**
+     * A trade-off: a smaller budget slows down the expiry of 100,000 leases, and a larger one
+     * delays renewals.
+     */
     private static final long BUDGET_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private static final int FIRST = 32;
@@ -645,7 +667,9 @@ final class Lessor {
       this.largest = largest;
     }
 
-    /** Begins a term. What other leaders have revoked does not count. */
+    /**
+     * Resets the measurements for a new term, so that revocations by other leaders do not count.
+     */
     void begin() {
       leases = Math.min(FIRST, largest);
       seenNs = expiryNs.getAsLong();
@@ -660,7 +684,10 @@ final class Lessor {
       revoked++;
     }
 
-    /** Takes note that a proposal with some leases has been applied, perhaps with others. */
+    /**
+     * Adjusts the batch size after a proposal for {@code proposed} leases has been applied. The
+     * measurement may also cover other proposals.
+     */
     void applied(int proposed) {
       if (revoked == 0) {
         return;

@@ -5,7 +5,10 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
-/** Selects the leases with the least remaining time, in memory that only their number decides. */
+/**
+ * Selects the leases with the least remaining time, using memory proportional to the number
+ * selected.
+ */
 final class NextExpiries {
 
   private record Expiry(long id, long remainingNs) {}
@@ -18,16 +21,16 @@ final class NextExpiries {
   private final PriorityQueue<Expiry> latestFirst = new PriorityQueue<>(SOONEST_FIRST.reversed());
 
   /**
-   * Begins a selection.
+   * Creates an empty selection.
    *
-   * @param among ascending ids; empty for all leases
+   * @param among the IDs to consider, in ascending order, or empty for all leases
    */
   NextExpiries(long[] among, int limit) {
     this.among = among;
     this.limit = limit;
   }
 
-  /** Considers pairs of an id and its remaining nanoseconds, and clears the list. */
+  /** Consumes pairs of lease ID and remaining nanoseconds, and clears the list. */
   void drain(LongArrayList pairs) {
     for (int i = 0; i < pairs.size(); i += 2) {
       long id = pairs.getLong(i);
@@ -44,7 +47,7 @@ final class NextExpiries {
     pairs.clear();
   }
 
-  /** Returns the selected pairs, the next to expire first. */
+  /** Returns the selected pairs, soonest first. */
   long[] pairs() {
     return latestFirst.stream()
         .sorted(SOONEST_FIRST)

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Callers that wait until an expired lease has been revoked; their number is bounded. Confined to
- * the event loop of {@link LeaseExpiry}.
+ * A bounded set of callers that are waiting for an expired lease to be revoked. Confined to the
+ * event loop of {@link LeaseExpiry}.
  */
 final class RevocationWaiters {
 
@@ -48,8 +48,8 @@ final class RevocationWaiters {
   }
 
   /**
-   * Completes the waiters whose lease is gone although its change is lost, and fails those whose
-   * term or time is over.
+   * Completes the waiters whose lease is gone but whose delta was lost, and fails those that have
+   * timed out or whose term has ended.
    */
   void sweep(long nowNs, long term, LeaseTable table) {
     if (count == 0) {

@@ -1,18 +1,21 @@
 /**
- * Keeps the time of leases while this member leads: it renews them, replicates the remaining time
- * of long ones, and proposes to revoke those that have expired. It runs on one event loop, in
- * nanoseconds of the member's {@code Clock}. It never changes a lease itself: which leases exist is
- * replicated state ({@code machine.lease}), and changes only through consensus.
+ * Tracks lease deadlines while this member is the leader. It renews leases, checkpoints the
+ * remaining TTL of long ones, and proposes the revocation of expired ones. Start with {@link
+ * io.mooring.lease.LeaseExpiry}.
  *
- * <p>A renewal through a follower takes this path. One on the leader goes straight to {@code
- * LeaseExpiry}, and shares a ReadIndex with the others that are waiting there.
+ * <p>Everything runs on one event loop, and times are nanoseconds on the member's {@code Clock}.
+ * This package never modifies a lease directly: the set of leases is replicated state ({@code
+ * machine.lease}), and changes only through consensus.
+ *
+ * <p>The diagram shows a renewal sent to a follower. A renewal sent to the leader goes straight to
+ * {@code LeaseExpiry}, where it shares a ReadIndex with the other waiting renewals.
  *
  * <pre>
  *   follower                                    leader
  *
  *   client loop  LeaseService: permission
  *                LeaseClient: one message per
- *                  turn, with the Raft term
+ *                  batch, with the Raft term
  *   raft loop    PeerNetwork -- Raft stream --&gt; raft loop   RaftDriver: same term? a quorum?
  *                (gRPC if it is congested)                    which commands are unapplied?
  *                                               lease loop  LeaseExpiry: renew now, if confirmed

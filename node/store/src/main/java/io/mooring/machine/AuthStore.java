@@ -48,9 +48,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The machine's users, roles and permissions. Only this class changes them, always the table in
- * memory and its rows in the engine together. The order of checks is etcd's (server/auth/store.go).
- * Apply thread.
+ * The state machine's users, roles and permissions. Only this class modifies them, and it always
+ * updates the in-memory table and the engine rows together. Checks run in the same order as in etcd
+ * (server/auth/store.go). Confined to the apply thread.
  */
 final class AuthStore {
 
@@ -69,9 +69,9 @@ final class AuthStore {
   }
 
   /**
-   * Carries out a command, whose permissions were checked.
+   * Executes a command that has already been authorized.
    *
-   * @param index log index of the command
+   * @param index the command's log index
    */
   Result apply(WriteBatch batch, long index, AuthCommand command) {
     return switch (command.getBodyCase()) {
@@ -313,8 +313,8 @@ final class AuthStore {
   }
 
   /**
-   * Accepts a token. Every member learns of it from this command. Its proposer has checked the
-   * password against a state that may have changed since.
+   * Validates a new token, which every member learns about through this command. The proposer
+   * checked the password against a state that may have changed since.
    */
   private Result issueToken(long index, IssueToken request) {
     if (!table.enabled()) {
@@ -325,12 +325,12 @@ final class AuthStore {
       return Result.refused(EtcdError.AUTH_FAILED);
     }
     if (record.getCredentialRevision() != request.getCredentialRevision()) {
-      return Result.refused(EtcdError.OLD_AUTH_REVISION); // the proposer checks again
+      return Result.refused(EtcdError.OLD_AUTH_REVISION); // the proposer checks the password again
     }
     return Result.done(IssuedToken.newBuilder().setIndex(index).build());
   }
 
-  /** Stores a user whose earlier tokens are invalid from now on. */
+  /** Stores a user, and invalidates all of that user's earlier tokens. */
   private void putWithNewCredentials(WriteBatch batch, User user) {
     raiseRevision(batch);
     put(
@@ -364,7 +364,10 @@ final class AuthStore {
     put(batch, table.state().toBuilder().setRevision(table.revision() + 1).build());
   }
 
-  /** Decodes a bcrypt hash as clients and proposers send it; null if it is not Base64. */
+  /**
+   * Decodes a bcrypt hash from the Base64 form that clients and proposers send. Returns null if it
+   * is not valid Base64.
+   */
   private static @Nullable ByteString passwordHash(String base64) {
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(base64));
@@ -382,7 +385,7 @@ final class AuthStore {
     return permission.getKey().equals(key) && permission.getRangeEnd().equals(rangeEnd);
   }
 
-  /** Orders names by their UTF-8 bytes, as Go does. Java orders some of them differently. */
+  /** Orders names by their UTF-8 bytes, as Go does. Java's string order differs for some names. */
   private static int compareNames(String a, String b) {
     return Arrays.compareUnsigned(AuthTable.key(a), AuthTable.key(b));
   }

@@ -10,8 +10,8 @@ import io.mooring.machine.mvcc.Validation;
 import java.io.IOException;
 
 /**
- * Decodes the command in a log entry. The header tells the member that proposed it which caller
- * waits for it:
+ * Decodes the command in a log entry. The header lets the proposing member find the caller that is
+ * waiting for the result:
  *
  * <pre>
  * | origin member id, 8 | process epoch, 8 | sequence, 8 | Command |
@@ -19,12 +19,11 @@ import java.io.IOException;
  */
 public final class CommandCodec {
 
-  /** Size of the header. */
   public static final int HEADER_BYTES = 24;
 
   private CommandCodec() {}
 
-  /** Returns the kind of a command, in a time that does not depend on its size. */
+  /** Returns a command's kind without decoding its body, so the cost is independent of its size. */
   public static Command.BodyCase kind(byte[] entry) {
     CodedInputStream in =
         CodedInputStream.newInstance(entry, HEADER_BYTES, entry.length - HEADER_BYTES);
@@ -43,9 +42,10 @@ public final class CommandCodec {
   }
 
   /**
-   * Decodes without copying: keys and values refer to the entry's frozen bytes.
+   * Decodes a command without copying. Its keys and values alias the entry's bytes, which must not
+   * be modified.
    *
-   * @throws IllegalStateException if the bytes are not a command. They have passed the log's
+   * @throws IllegalStateException if the bytes are not a command. They have passed the Raft log's
    *     checksum, so this member cannot continue
    */
   public static Command decode(byte[] entry) {

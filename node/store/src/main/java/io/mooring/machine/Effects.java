@@ -5,8 +5,8 @@ import io.mooring.machine.mvcc.ChangeSink;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives every change that commands make, in order, on the apply thread. It only observes: what
- * an implementation does with a change never influences the state.
+ * Receives every change that commands make, in order, on the apply thread. It is only an observer:
+ * nothing that an implementation does affects the replicated state.
  */
 public interface Effects extends ChangeSink {
 
@@ -35,20 +35,24 @@ public interface Effects extends ChangeSink {
         public void leaseCheckpointed(long leaseId, long remainingSeconds) {}
       };
 
-  /** A lease was granted. */
+  /** Called when a lease has been granted. */
   void leaseGranted(long leaseId, long ttlSeconds);
 
-  /** A lease was revoked, and its keys were deleted. */
+  /** Called when a lease has been revoked and its keys deleted. */
   void leaseRevoked(long leaseId);
 
-  /** A remaining TTL was replicated; after a renewal it is the whole TTL again. */
+  /**
+   * Called when a lease has been checkpointed. If a renewal cleared the checkpoint, {@code
+   * remainingSeconds} is the full TTL.
+   */
   void leaseCheckpointed(long leaseId, long remainingSeconds);
 
   /**
-   * A token was issued. Tokens are not part of the state: each member keeps them in memory.
+   * Called when a token has been issued. Tokens are not part of the replicated state; each member
+   * keeps them in memory.
    *
-   * @param index log index of the command
-   * @param authRevision revision of the auth tables at that moment
+   * @param index the command's log index
+   * @param authRevision the auth revision at that index
    */
   default void tokenIssued(long index, IssueToken token, long authRevision) {}
 }

@@ -10,10 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The keys that a command may touch, as far as its request tells. Both branches of a transaction
- * count, at any depth, since the result of its compares is known only when it is applied.
+ * The keys that a command may touch, based on its request alone. It includes both branches of a
+ * transaction, at any depth, because the compares are not evaluated until the command is applied.
  *
- * @param endedLeases ids of the leases that it revokes or expires
+ * @param endedLeases the IDs of the leases that the command revokes or expires
  */
 public record Footprint(
     List<Compare> compares,
@@ -21,18 +21,21 @@ public record Footprint(
     List<DeleteRangeRequest> deletes,
     List<Long> endedLeases) {
 
-  /** Heap of one change without its key and value: the row, and its places in trees and lists. */
+  /**
+   * Heap used by one change, excluding its key and value: the row itself, and its entries in trees
+   * and lists.
+   */
   public static final int CHANGE_BYTES = 180;
 
-  /** The memory of an open call allows for so many operations. */
+  /** The number of operations that are already covered by the memory reserved for each call. */
   public static final int FREE_OPERATIONS = 8;
 
-  /** The objects of one operation in the request, in the decoded entry and in the response. */
+  /** Heap used by one operation's objects in the request, the decoded entry and the response. */
   private static final int OPERATION_BYTES = 420;
 
   private static final Footprint NONE = ofLeases(List.of());
 
-  /** Returns the footprint of a command. Reads nothing. */
+  /** Returns a command's footprint, without reading the store. */
   public static Footprint of(Command command) {
     return switch (command.getBodyCase()) {
       case PUT -> new Footprint(List.of(), List.of(command.getPut()), List.of(), List.of());
@@ -67,14 +70,14 @@ public record Footprint(
     }
   }
 
-  /** Returns the number of its compares and writes. */
+  /** Returns the number of compares, puts and deletes. */
   public int operationCount() {
     return compares.size() + puts.size() + deletes.size();
   }
 
   /**
-   * Returns the heap that a transaction of many operations takes while it is parsed, applied and
-   * answered, which is thirty times its encoding; 0 for one of few.
+   * Returns the heap that a transaction needs for parsing, applying and responding, which is about
+   * 30 times its encoded size. Returns 0 if it has at most {@link #FREE_OPERATIONS} operations.
    */
   public long parsedBytes() {
     int count = operationCount();
@@ -82,11 +85,12 @@ public record Footprint(
   }
 
   /**
-   * Returns whether the command may write much more than its own size: it deletes a range, ends a
-   * lease, or has several puts of which one writes a stored value again.
+   * Returns whether the command may write much more than its own size. That is the case if it
+   * deletes a range, revokes or expires a lease, or has several puts of which at least one rewrites
+   * the stored value ({@code ignore_value}).
    */
   public boolean isUnbounded() {
-    for (int i = 0; i < deletes.size(); i++) { // without iterators: every write comes here
+    for (int i = 0; i < deletes.size(); i++) { // no iterator, because this runs for every write
       if (!deletes.get(i).getRangeEnd().isEmpty()) {
         return true;
       }

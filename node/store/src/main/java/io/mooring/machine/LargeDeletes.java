@@ -14,22 +14,24 @@ import java.util.Map;
 import java.util.function.LongPredicate;
 
 /**
- * Finds out whether a command may delete many keys, before it is applied. The answer only decides
- * which thread does the work, so it ignores compares, alarms and permissions.
+ * Predicts whether a command may delete many keys, before it is applied. The result only decides
+ * which thread does the work, so compares, alarms and permissions are ignored.
  */
 final class LargeDeletes {
 
-  /** Longest common prefix that is tried for the keys of a lease; each byte costs one lookup. */
+  /** The longest common prefix to try for a lease's keys. Each byte costs one lookup. */
   private static final int PREFIX_BYTES = 64;
 
   private LargeDeletes() {}
 
   /**
-   * Returns what makes a command large: all its ranges if they have {@code minKeys} keys together,
-   * or each of its leases that has so many. Most commands get an empty list without any read.
+   * Returns the targets that make a command a large delete: all of its ranges if together they
+   * contain {@code minKeys} keys, or each of its leases that has that many. For most commands, this
+   * returns an empty list without reading anything.
    *
-   * @param minKeys 1 or more; also the most keys that are walked for all ranges, and for each lease
-   * @param smallLeases gets all keys of each lease that has fewer
+   * @param minKeys at least 1; also the maximum number of keys scanned across all ranges, and for
+   *     each lease
+   * @param smallLeases receives the keys of each lease that has fewer than {@code minKeys}
    */
   static List<DeleteTarget> of(
       Command command,
@@ -75,7 +77,7 @@ final class LargeDeletes {
     int found = 0;
     for (long id : ids) {
       if (found > Machine.MAX_EXPIRED_KEYS) {
-        break; // so does the command
+        break; // the command stops here too
       }
       List<byte[]> keys =
           exists.test(id)
@@ -91,7 +93,10 @@ final class LargeDeletes {
     return targets;
   }
 
-  /** Returns a narrow range with all keys of a lease. Watchers outside it are not disturbed. */
+  /**
+   * Returns a narrow range that contains all of a lease's keys, so that watchers outside it are
+   * unaffected.
+   */
   private static KeyRange commonPrefix(VersionReader newest, long leaseId, byte[] first) {
     for (int length = Math.min(first.length, PREFIX_BYTES); ; length--) {
       KeyRange prefix = KeyRange.ofPrefix(ByteString.copyFrom(first, 0, length));

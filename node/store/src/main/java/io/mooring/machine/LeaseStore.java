@@ -16,15 +16,15 @@ import io.mooring.machine.lease.LeaseTable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The machine's leases. Only this class changes them, always the table in memory and its rows in
- * the engine together (L3). Apply thread.
+ * The state machine's leases. Only this class modifies them, and it always updates the in-memory
+ * table and the engine rows together (L3). Confined to the apply thread.
  */
 final class LeaseStore {
 
   private final StateHash hash;
   private final LeaseTable.Editor leases;
 
-  /** The content of {@link #leases}; null after a change. */
+  /** A cached immutable copy of {@link #leases}, or null after a change. */
   private @Nullable LeaseTable table;
 
   LeaseStore(LeaseTable table, StateHash hash) {
@@ -33,7 +33,7 @@ final class LeaseStore {
     this.hash = hash;
   }
 
-  /** Returns all leases. After a change this costs more than {@link #get}. */
+  /** Returns all leases. After a change, this is more expensive than {@link #get}. */
   LeaseTable table() {
     LeaseTable current = table;
     if (current == null) {
@@ -52,10 +52,10 @@ final class LeaseStore {
   }
 
   /**
-   * Grants a lease. The proposer has chosen its id and TTL.
+   * Grants a lease with the ID and TTL that the proposer chose.
    *
-   * @param index log index of the command
-   * @return why the lease cannot be granted, or null
+   * @param index the command's log index
+   * @return the reason for rejecting the grant, or null on success
    */
   @Nullable WireError grant(
       WriteBatch batch, long index, LeaseGrantRequest request, Effects effects) {
@@ -72,13 +72,16 @@ final class LeaseStore {
     return null;
   }
 
-  /** Makes the next renewal of a lease check its keys again, because it has a new one. */
+  /**
+   * Records that a lease has a new key, which makes its next renewal recheck permissions on its
+   * keys.
+   */
   void keyAttached(long leaseId) {
     leases.put(Check.present(get(leaseId), "a key of an unknown lease (L1)").withKeyAttached());
     table = null;
   }
 
-  /** Removes an existing lease, whose keys have been deleted. */
+  /** Removes an existing lease whose keys have already been deleted. */
   void remove(WriteBatch batch, long leaseId, Effects effects) {
     Lease removed = Check.present(leases.remove(leaseId), "revoking an unknown lease");
     hash.tableDelete(batch, Table.LEASE, LeaseRows.key(leaseId), LeaseRows.value(removed));
@@ -87,8 +90,8 @@ final class LeaseStore {
   }
 
   /**
-   * Stores remaining TTLs. Leases that do not exist, or that were granted after the proposer's last
-   * known index, are skipped.
+   * Stores lease checkpoints. Skips leases that do not exist, or that were granted after the last
+   * index known to the proposer.
    */
   void checkpoint(WriteBatch batch, CheckpointLeases request, Effects effects) {
     for (LeaseCheckpoint checkpoint : request.getCheckpointsList()) {
@@ -97,8 +100,8 @@ final class LeaseStore {
       if (lease == null || lease.grantIndex() > request.getAsOf() || remaining < 0) {
         continue;
       }
-      // A renewal resets the remaining TTL with 0: the whole TTL counts again. Any other value may
-      // only shorten it.
+      // A renewal clears the checkpoint with 0, which restores the full TTL. Any other value may
+      // only shorten the remaining TTL.
       if (remaining == 0 || remaining < lease.effectiveSeconds()) {
         Lease changed = lease.withRemaining(remaining);
         store(batch, changed);

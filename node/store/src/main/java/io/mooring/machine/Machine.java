@@ -46,19 +46,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state machine: it applies each committed command, in log order, and returns its
- * outcome. The result depends on state and arguments alone, so all members reach the same state.
- * Each command is checked completely before it writes anything: a refused command has written
- * nothing, and a command that has started to write is not refused.
+ * The replicated state machine. It applies each committed command in log order, and returns its
+ * outcome. The result depends only on the state and the arguments, so all members reach the same
+ * state. Each command is fully validated before it writes anything: a rejected command has written
+ * nothing, and a command that has started writing is never rejected.
  *
- * <p>The machine holds the revisions and the small tables in memory; keys are in the engine.
- * Confined to the apply thread; readers get {@link #view}s.
+ * <p>The revisions and the small tables are kept in memory, and the keys are in the engine.
+ * Confined to the apply thread; readers use a {@link #view}.
  */
 public final class Machine {
 
   /**
-   * Maximum number of keys that one {@link ExpireLeases} deletes, unless its first lease alone has
-   * more.
+   * The maximum number of keys that one {@link ExpireLeases} command deletes, unless its first
+   * lease alone has more.
    */
   static final int MAX_EXPIRED_KEYS = 10_000;
 
@@ -68,7 +68,8 @@ public final class Machine {
   private final StateHash hash;
 
   /**
-   * What {@link #largeDeletes} has read since the last command, so that an expiry reads it once.
+   * The lease keys that {@link #largeDeletes} has read since the last command, cached so that an
+   * expiry reads them only once.
    */
   private final Map<Long, List<byte[]>> keysOfLeases = new HashMap<>();
 
@@ -93,7 +94,7 @@ public final class Machine {
     compactRevision = state.compactRevision();
   }
 
-  /** Restores the machine from an engine: at start, and after a snapshot was installed. */
+  /** Restores the state machine from an engine, at startup or after installing a Raft snapshot. */
   public static Machine restore(MvccEngine engine) {
     try (Snapshot snapshot = engine.snapshot()) {
       StateHash hash = StateHash.restore(snapshot);
@@ -107,8 +108,8 @@ public final class Machine {
   }
 
   /**
-   * Returns a second machine that goes on from this one's state, on another engine with the same
-   * content. It has no state hash. This machine does not change.
+   * Returns a copy of this state machine that continues on another engine with the same content.
+   * The copy has no state hash. This state machine is unaffected.
    */
   public Machine preview(MvccEngine engine) {
     EngineState state = engine.state();
@@ -122,12 +123,12 @@ public final class Machine {
         unknown);
   }
 
-  /** Returns the log index of the last entry applied. */
+  /** Returns the log index of the last applied entry. */
   public long appliedIndex() {
     return appliedIndex;
   }
 
-  /** Returns the term of that entry. */
+  /** Returns the term of the last applied entry. */
   public long appliedTerm() {
     return appliedTerm;
   }
@@ -137,12 +138,12 @@ public final class Machine {
     return revision;
   }
 
-  /** Returns the lowest readable revision, or -1 if the store was never compacted. */
+  /** Returns the lowest readable revision, or -1 if the store has never been compacted. */
   public long compactRevision() {
     return compactRevision;
   }
 
-  /** Returns the current state as a view, for publication after the batch is committed. */
+  /** Returns the current state as a view, to be published after the batch is committed. */
   public View view(MvccEngine engine) {
     return new View(
         appliedIndex,
@@ -157,7 +158,7 @@ public final class Machine {
         hash.checkpoints());
   }
 
-  /** Returns the members that take part in consensus. */
+  /** Returns the current voters and learners. */
   public Membership membership() {
     return new Membership(cluster.members().voters(), cluster.members().learners());
   }
@@ -168,8 +169,8 @@ public final class Machine {
   }
 
   /**
-   * Commits a batch together with the applied index, the revisions and the state hash (S9). Batches
-   * with commands must be committed by this method only.
+   * Commits a batch atomically with the applied index, the revisions and the state hash (S9). A
+   * batch that contains commands must be committed only through this method.
    */
   public EngineState commit(WriteBatch batch) {
     hash.store(batch);
@@ -192,11 +193,12 @@ public final class Machine {
   /**
    * Applies the next entry.
    *
-   * @param batch the open engine batch, with all earlier commands that are not committed yet
-   * @param index log index, one above the last
-   * @param command as decoded from the entry
+   * @param batch the open engine batch, which contains all earlier commands not yet committed to
+   *     the engine
+   * @param index the log index, which must immediately follow the last applied one
+   * @param command the command decoded from the entry
    * @param effects receives the changes
-   * @param budget limits how much of the reply is read here; never influences the state
+   * @param budget limits how much of the response is read inline; never affects the state
    */
   public Outcome apply(
       WriteBatch batch,
@@ -245,7 +247,8 @@ public final class Machine {
       case REMOVE_MEMBER -> outcomeOf(cluster.remove(batch, command.getRemoveMember()));
       case UPDATE_MEMBER -> outcomeOf(cluster.update(batch, command.getUpdateMember()));
       case PROMOTE_MEMBER -> outcomeOf(cluster.promote(batch, command.getPromoteMember()));
-      case CHECK_STATE -> Outcome.done(revision); // of an older leader, which may be wrong
+      case CHECK_STATE ->
+          Outcome.done(revision); // a no-op from older releases; the hash may be wrong
       case AUTH -> authenticate(batch, index, command.getAuth(), effects);
       case BODY_NOT_SET ->
           throw new IllegalStateException("entry " + index + " holds an unknown command");
@@ -253,17 +256,19 @@ public final class Machine {
   }
 
   /**
-   * Returns the ranges or leases by which the next command may delete very many keys; most often
-   * none. It does not change the state.
+   * Returns the ranges or leases through which the next command may delete a large number of keys,
+   * which is usually none. Does not change the state.
    *
-   * @param newest has all commands that were applied
-   * @param minKeys number of keys from which a delete is large, 1 or more
+   * @param newest a reader that reflects all applied commands
+   * @param minKeys the number of keys at which a delete counts as large; at least 1
    */
   public List<DeleteTarget> largeDeletes(Command command, VersionReader newest, int minKeys) {
     return LargeDeletes.of(command, newest, leases::exists, minKeys, keysOfLeases);
   }
 
-  /** Returns why an alarm or the permissions of its caller forbid a command, or null. */
+  /**
+   * Returns the error if an alarm or the caller's permissions forbid a command, or null otherwise.
+   */
   private @Nullable WireError refusal(WriteBatch batch, Command command) {
     WireError refusal = refusedByAlarm(command);
     if (refusal != null || !auth.table().enabled() || command.getByMember()) {
@@ -277,8 +282,8 @@ public final class Machine {
   }
 
   /**
-   * Refuses commands while an alarm is active: CORRUPT stops all writes, NOSPACE those that need
-   * space. Commands that free space still run.
+   * Returns the error if an active alarm forbids a command, or null otherwise. CORRUPT blocks all
+   * writes. NOSPACE blocks only those that need space, so commands that free space still run.
    */
   private @Nullable WireError refusedByAlarm(Command command) {
     AlarmTable alarms = cluster.alarms();
@@ -307,7 +312,7 @@ public final class Machine {
     return alarms.noSpace() && needsSpace(command) ? EtcdError.NO_SPACE : null;
   }
 
-  /** Returns whether the alarm NOSPACE refuses a command. All releases must agree on this. */
+  /** Returns whether a NOSPACE alarm rejects a command. All releases must agree on this. */
   public static boolean needsSpace(Command command) {
     return command.hasPut()
         || command.hasLeaseGrant()
@@ -379,7 +384,7 @@ public final class Machine {
     return done(LeaseRevokeResponse.getDefaultInstance());
   }
 
-  /** Revokes an existing lease, and deletes its keys in key order, all in one revision (P19). */
+  /** Revokes an existing lease, and deletes its keys in key order in a single revision (P19). */
   private void revoke(WriteBatch batch, long leaseId, List<byte[]> firstKeys, Effects effects) {
     KeyWriter writer = keyWriter(batch, effects);
     writer.deleteAttached(leaseId, firstKeys, firstKeys.size() > MAX_EXPIRED_KEYS);
@@ -387,7 +392,10 @@ public final class Machine {
     revision = writer.revision();
   }
 
-  /** Returns all keys of a lease, or enough to know that it exceeds {@link #MAX_EXPIRED_KEYS}. */
+  /**
+   * Returns all of a lease's keys, or just enough to show that it has more than {@link
+   * #MAX_EXPIRED_KEYS}.
+   */
   private List<byte[]> firstKeys(WriteBatch batch, long leaseId) {
     List<byte[]> known = keysOfLeases.get(leaseId);
     return known != null
@@ -396,8 +404,8 @@ public final class Machine {
   }
 
   /**
-   * Revokes expired leases. Each lease with keys gets its own revision. When the limit of keys is
-   * reached the other leases stay, and the leader proposes them again.
+   * Revokes expired leases. Each lease that has keys gets its own revision. Once the key limit is
+   * reached, the remaining leases are left for the leader to propose again.
    */
   private Outcome expire(WriteBatch batch, long term, ExpireLeases request, Effects effects) {
     if (request.getTerm() != term) {
@@ -420,8 +428,8 @@ public final class Machine {
   }
 
   /**
-   * Stores remaining TTLs. An entry that was proposed again in a later term is refused, so that its
-   * proposer does not answer a renewal that relies on it (P18).
+   * Stores lease checkpoints. An entry that was proposed again in a later term is rejected, so that
+   * its proposer does not acknowledge a renewal that depends on it (P18).
    */
   private Outcome checkpoint(
       WriteBatch batch, long term, CheckpointLeases request, Effects effects) {

@@ -4,22 +4,20 @@ import io.mooring.api.internalpb.Command;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The membership change that a command requests: the part of the command that consensus must know
- * before it is applied. The command's entry is of kind CONFIG, and at most one such entry may be
- * unapplied. The machine decides at apply whether the change takes effect.
+ * The membership change that a command requests, which Raft must know about before the command is
+ * applied. The command's entry has kind CONFIG, and at most one such entry may be unapplied at a
+ * time. The state machine decides whether the change takes effect when it applies the entry.
  *
  * @param kind what happens to the member
  * @param memberId unsigned
  */
 public record MembershipChange(Kind kind, long memberId) {
 
-  /** Kinds of change. */
   public enum Kind {
-    /** The member becomes a voter: a new member, or a promoted learner. */
+    /** Adds a new voting member, or promotes a learner. */
     ADD_VOTER,
-    /** The member becomes a learner: it receives the log and does not vote. */
+    /** Adds a learner, which receives the log but does not vote. */
     ADD_LEARNER,
-    /** The member is removed. */
     REMOVE
   }
 

@@ -25,9 +25,9 @@ import io.mooring.machine.cluster.MemberTable;
 import io.mooring.machine.hash.StateHash;
 
 /**
- * The machine's alarms and members. Only this class changes them, always the table in memory and
- * its rows in the engine together. The order of checks is etcd's
- * (server/etcdserver/api/membership/cluster.go). Apply thread.
+ * The state machine's alarms and members. Only this class modifies them, and it always updates the
+ * in-memory tables and the engine rows together. Checks run in the same order as in etcd
+ * (server/etcdserver/api/membership/cluster.go). Confined to the apply thread.
  */
 final class MembershipStore {
 
@@ -52,8 +52,8 @@ final class MembershipStore {
   }
 
   /**
-   * Lists, raises or clears alarms. The reply contains the alarms that the action affected, and
-   * none for an unknown type or action.
+   * Lists, raises or clears alarms. The response contains the alarms that were listed, raised or
+   * cleared. An unknown action, or raising type {@code NONE}, does nothing.
    */
   AlarmResponse alarm(WriteBatch batch, AlarmRequest request) {
     AlarmResponse.Builder response = AlarmResponse.newBuilder();
@@ -80,8 +80,9 @@ final class MembershipStore {
   }
 
   /**
-   * Stores the initial members of a new cluster. With force, these replace all members of an old
-   * one, even if that has removed them: their data may be all that is left of it.
+   * Stores the initial members of a new cluster. With {@code force}, they replace all members of
+   * the existing cluster. This works even for a member that the old cluster removed, because its
+   * data may be all that is left.
    */
   void createCluster(WriteBatch batch, FoundCluster request) {
     Check.that(request.getMembersCount() > 0, "a cluster without members (R21)");
@@ -151,8 +152,8 @@ final class MembershipStore {
     }
     boolean lastVoter = !known.getIsLearner() && members.voters().size() == 1;
     if (lastVoter) {
-      // etcd without strict checks removes the last voter, and then nothing can ever be written
-      // again.
+      // Without strict reconfiguration checks, etcd would remove the last voter, after which
+      // nothing could ever be written again.
       return Result.refused(EtcdError.NOT_ENOUGH_STARTED);
     }
     deleteMember(batch, request.getId());

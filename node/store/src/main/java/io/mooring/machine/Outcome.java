@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of one command.
  *
- * @param revision the store revision for the header of the reply
- * @param response the reply without its header; null if the command was refused, or if parts of the
- *     reply are still to be read; {@link Empty} for commands that only members send
- * @param refusal why the command changed nothing; null if it was carried out
- * @param deferred the parts of the reply that are still to be read, together with the rest of it;
- *     null if the reply is complete
- * @param pin keeps the revisions for {@code deferred} readable. The reader closes it; if the caller
- *     is gone and nothing is read, the pin's deadline ends it
- * @param newlyLeased the keys that existed without a lease, and that the command has put with one
+ * @param revision the store revision for the response header
+ * @param response the response without its header, or {@link Empty} for commands that only members
+ *     send. Null if the command was rejected, or if parts of the response remain to be read
+ * @param refusal why the command was rejected, or null if it was executed
+ * @param deferred the parts of the response that remain to be read, together with the rest of it;
+ *     null if the response is complete
+ * @param pin keeps the revisions that {@code deferred} needs readable. The reader closes it. If the
+ *     caller is gone and nothing is read, the pin expires at its deadline
+ * @param newlyLeased the existing keys that had no lease until this command attached one
  */
 public record Outcome(
     long revision,
@@ -30,34 +30,34 @@ public record Outcome(
     PinRegistry.@Nullable Pin pin,
     List<ByteString> newlyLeased) {
 
-  /** Returns the outcome of a command that was carried out. */
+  /** Returns the outcome of a command that was executed. */
   public static Outcome done(long revision, MessageLite response) {
     return new Outcome(revision, response, null, null, null, List.of());
   }
 
   /**
-   * Returns the outcome of a command without a reply, which was carried out or had nothing to do.
+   * Returns the outcome of a command that has no response, whether it was executed or was a no-op.
    */
   public static Outcome done(long revision) {
     return new Outcome(revision, Empty.getDefaultInstance(), null, null, null, List.of());
   }
 
-  /** Returns the outcome of a command that changed nothing but the applied index. */
+  /** Returns the outcome of a rejected command, which changed nothing but the applied index. */
   public static Outcome refused(long revision, WireError refusal) {
     return new Outcome(revision, null, refusal, null, null, List.of());
   }
 
-  /** Returns the outcome of a command that was carried out, but whose reply is not complete. */
+  /** Returns the outcome of a command that was executed, but whose response is incomplete. */
   static Outcome doneDeferred(long revision, DeferredReads deferred) {
     return new Outcome(revision, null, null, deferred, null, List.of());
   }
 
-  /** Returns this outcome with a pin on the revisions that are still to be read. */
+  /** Returns a copy with a pin on the revisions that remain to be read. */
   public Outcome pinned(PinRegistry.Pin held) {
     return new Outcome(revision, response, refusal, deferred, held, newlyLeased);
   }
 
-  /** Returns this outcome with its {@link #newlyLeased} keys. */
+  /** Returns a copy with the given {@link #newlyLeased} keys. */
   Outcome withNewlyLeased(List<ByteString> keys) {
     return keys.isEmpty() ? this : new Outcome(revision, response, refusal, deferred, pin, keys);
   }

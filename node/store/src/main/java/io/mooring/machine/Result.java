@@ -6,10 +6,10 @@ import io.mooring.api.error.WireError;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reply to a command that touches no keys, or the reason why it changed nothing.
+ * The response to a command that touches no keys, or the reason why it was rejected.
  *
- * @param refusal null if the command was carried out
- * @param response the reply without its header; empty after a refusal
+ * @param refusal null if the command was executed
+ * @param response the response without its header; empty if the command was rejected
  */
 record Result(@Nullable WireError refusal, MessageLite response) {
 

@@ -10,20 +10,20 @@ import io.mooring.machine.lease.LeaseTable;
 import java.util.List;
 
 /**
- * The published state after a batch: immutable, and shared by all readers. It names a revision
- * instead of holding keys; any engine snapshot that is at least as new can read at that revision.
- * The small tables are persistent trees, so the cost of a view does not grow with them.
+ * The state published after a batch. It is immutable, and shared by all readers. Instead of holding
+ * keys it identifies a revision, which can be read from any engine snapshot that is at least as
+ * new. The small tables are persistent trees, so the cost of a view does not grow with their size.
  *
- * @param appliedIndex log index of the last entry in it
- * @param appliedTerm term of that entry
- * @param revision current main revision
- * @param compactRevision lowest readable revision, or -1 if the store was never compacted
- * @param engine the engine that holds the keys; replaced when a snapshot is installed
+ * @param appliedIndex the log index of the last entry that it reflects
+ * @param appliedTerm the term of that entry
+ * @param revision the current main revision
+ * @param compactRevision the lowest readable revision, or -1 if the store has never been compacted
+ * @param engine the engine that holds the keys; replaced when a Raft snapshot is installed
  * @param leases all leases
- * @param alarms active alarms
+ * @param alarms the active alarms
  * @param members the cluster's members
  * @param auth users, roles and permissions
- * @param checkpoints recent hashes of the whole state, the oldest first, which members compare
+ * @param checkpoints recent state hashes for members to compare, oldest first
  */
 public record View(
     long appliedIndex,
@@ -37,7 +37,7 @@ public record View(
     AuthTable auth,
     List<StateHash.Checkpoint> checkpoints) {
 
-  /** Returns a view of an engine's newest commit, with empty small tables. */
+  /** Returns a view of an engine's latest commit, with empty small tables. */
   public static View of(MvccEngine engine) {
     EngineState state = engine.state();
     return new View(
@@ -53,19 +53,22 @@ public record View(
         List.of());
   }
 
-  /** Returns the newest checkpoint, or {@link StateHash.Checkpoint#NONE} if there is none. */
+  /**
+   * Returns the latest state hash checkpoint, or {@link StateHash.Checkpoint#NONE} if there is
+   * none.
+   */
   public StateHash.Checkpoint hashCheckpoint() {
     return checkpoints.isEmpty()
         ? StateHash.Checkpoint.NONE
         : checkpoints.get(checkpoints.size() - 1);
   }
 
-  /** Returns the members that take part in consensus after {@link #appliedIndex}. */
+  /** Returns the voters and learners as of {@link #appliedIndex}. */
   public Membership membership() {
     return new Membership(members.voters(), members.learners());
   }
 
-  /** Returns whether a member was ever removed from the cluster. */
+  /** Returns whether any member has ever been removed from the cluster. */
   public boolean hasRemovedMembers() {
     return members.hasRemoved();
   }

@@ -1,8 +1,9 @@
 /**
- * The replicated state machine: it turns each committed command into changes and an outcome, and
- * publishes the state as immutable views. Commands run on the apply thread; any thread may read a
- * view. The machine never uses a clock, random numbers, Vert.x or raft, so that all members compute
- * the same state.
+ * The replicated state machine. It turns each committed command into changes and an outcome, and
+ * publishes the state as immutable views. Start with {@link io.mooring.machine.Machine}.
+ *
+ * <p>Commands run on the apply thread, and any thread may read a view. The state machine never uses
+ * a clock, random numbers, Vert.x or Raft, so that all members compute the same state.
  *
  * <p>Internal: not a supported API.
  */

@@ -2,7 +2,10 @@ package io.mooring.backup.bolt;
 
 import java.io.IOException;
 
-/** A file is not a bbolt database, or is damaged. The message names the page and its offset. */
+/**
+ * Thrown if a file is corrupt or is not a bbolt database. If a specific page is at fault, the
+ * message names the page and its offset.
+ */
 public final class BoltException extends IOException {
 
   private static final long serialVersionUID = 1;

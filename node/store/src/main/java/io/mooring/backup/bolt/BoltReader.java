@@ -14,45 +14,51 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a bbolt database: the buckets by name, and the entries of a bucket in order of their keys.
- * One page of each level of a tree is in memory at a time, with the values that belong to it.
+ * Reads a bbolt database: buckets by name, and each bucket's entries in key order. Only one page
+ * per tree level, including its values, is in memory at a time.
  *
- * <p>It reads every file that etcd writes: any page size, a freelist or none, free pages between
- * the used ones, and small buckets inside the page that names them. Of the two metas, the valid one
- * of the newest transaction counts.
+ * <p>It can read any file that etcd writes: with any page size, with or without a freelist, with
+ * free pages between used ones, and with small buckets inlined in their parent page. Of the two
+ * meta pages, it uses the valid one with the newer transaction.
  *
- * <p>Nothing in the file is trusted. Each page is checked before it is used: its id, its type, the
- * bounds of its entries and the order of their keys. The first deviation ends the reading with a
- * {@link BoltException}, which names the place. Confined to one thread.
+ * <p>Nothing in the file is trusted. Before a page is used, its ID, type, entry bounds and key
+ * order are validated. The first violation aborts the read with a {@link BoltException} that
+ * identifies the location. Confined to one thread.
  */
 public final class BoltReader implements AutoCloseable {
 
-  /** Far above every tree: with two children a page, this many levels hold 2^64 leaves. */
+  /**
+   * Far deeper than any real tree: even with only two children per page, this many levels hold 2^64
+   * leaves.
+   */
   private static final int MAX_LEVELS = 64;
 
   private static final int MIN_PAGE_BYTES = 512;
   private static final int MAX_PAGE_BYTES = 1 << 20;
   private static final int META_BYTES = PageFormat.HEADER_BYTES + 64;
 
-  /** A page with a single large value; far above any request that etcd takes. */
+  /**
+   * The size limit for a page that holds one large value. It is far above any request that etcd
+   * accepts.
+   */
   private static final long MAX_READ_BYTES = 1 << 30;
 
   private final FileChannel file;
   private final Meta meta;
   private final List<Bucket> buckets = new ArrayList<>();
 
-  /** Takes the entries of a bucket. */
+  /** Receives the entries of a bucket. */
   public interface EntrySink {
-    /** Takes an entry. The buffers are valid only during the call. */
+    /** Receives an entry. The buffers are valid only during the call. */
     void entry(ByteBuffer key, ByteBuffer value) throws IOException;
   }
 
   private record Meta(int pageBytes, long rootPage, long pageCount, long transaction) {}
 
   /**
-   * A bucket.
+   * A top-level bucket.
    *
-   * @param rootPage 0 if the root is inside {@code inline}
+   * @param rootPage 0 if the root page is stored in {@code inline}
    */
   private record Bucket(String name, long rootPage, ByteBuffer inline) {}
 
@@ -87,8 +93,8 @@ public final class BoltReader implements AutoCloseable {
   }
 
   /**
-   * Returns whether the beginning of a file has a meta page, or another page in its place. That
-   * tells a damaged database from a file that never was one.
+   * Returns whether the start of a file contains a meta page, or any other page at the offset that
+   * its ID implies. This distinguishes a corrupt database from a file that was never a database.
    */
   public static boolean hasPage(byte[] beginning) {
     ByteBuffer bytes = ByteBuffer.wrap(beginning).order(ByteOrder.LITTLE_ENDIAN);
@@ -108,12 +114,12 @@ public final class BoltReader implements AutoCloseable {
     return false;
   }
 
-  /** Returns the exception for content that is damaged, though its page is well-formed. */
+  /** Creates the exception for corrupt content in a well-formed page. */
   public static BoltException damaged(String what) {
     return new BoltException("corrupted: " + what);
   }
 
-  /** Returns the length of the database. The file may be longer. */
+  /** Returns the size of the database in bytes. The file may be longer. */
   public long byteCount() {
     return meta.pageCount * meta.pageBytes;
   }
@@ -123,7 +129,7 @@ public final class BoltReader implements AutoCloseable {
     return buckets.stream().map(Bucket::name).toList();
   }
 
-  /** Reads all entries of a bucket in order. A bucket that does not exist has none. */
+  /** Reads all entries of a bucket in key order. A missing bucket is treated as empty. */
   public void read(String bucket, EntrySink sink) throws IOException {
     for (Bucket each : buckets) {
       if (each.name.equals(bucket)) {
@@ -137,7 +143,7 @@ public final class BoltReader implements AutoCloseable {
     }
   }
 
-  /** Reads all entries of all buckets, only to check them. */
+  /** Validates the database by reading all entries of all buckets. */
   public void verify() throws IOException {
     for (String bucket : buckets()) {
       read(bucket, (key, value) -> {});
@@ -154,7 +160,8 @@ public final class BoltReader implements AutoCloseable {
       throw new BoltException("truncated: the file has only " + file.size() + " bytes");
     }
     Meta newest = metaAt(0, 0);
-    // The second meta is one page behind the first, whose page size is unknown if it is damaged.
+    // The second meta page follows the first. If the first is corrupt, the page size is unknown, so
+    // try every size.
     for (int bytes = MIN_PAGE_BYTES; bytes <= MAX_PAGE_BYTES; bytes *= 2) {
       if (newest == null || newest.pageBytes == bytes) {
         Meta second = metaAt(bytes, bytes);
@@ -176,10 +183,10 @@ public final class BoltReader implements AutoCloseable {
   }
 
   /**
-   * Reads a meta.
+   * Reads a meta page.
    *
-   * @param pageBytes the page size that it must state; 0 for any
-   * @return null if there is no valid one
+   * @param pageBytes the page size that it must declare, or 0 for any
+   * @return null if there is no valid meta page at this offset
    */
   private @Nullable Meta metaAt(long offset, int pageBytes) throws IOException {
     if (offset + META_BYTES > file.size()) {
@@ -216,7 +223,7 @@ public final class BoltReader implements AutoCloseable {
     return StandardCharsets.UTF_8.decode(source.duplicate()).toString();
   }
 
-  /** One passage through a tree. */
+  /** One traversal of a tree. */
   private final class Walk {
     private final String tree;
     private final int elementFlags;
@@ -224,7 +231,7 @@ public final class BoltReader implements AutoCloseable {
     private byte[] lastKey = new byte[64];
     private int lastKeyBytes;
 
-    /** A tree with a cycle would never end. */
+    /** Bounds the traversal, which would otherwise never end if the tree had a cycle. */
     private long pagesLeft = meta.pageCount;
 
     Walk(String tree, int elementFlags, EntrySink sink) {
@@ -277,7 +284,7 @@ public final class BoltReader implements AutoCloseable {
       for (int i = 0; i < count; i++) {
         int element = PageFormat.HEADER_BYTES + i * PageFormat.ELEMENT_BYTES;
         ByteBuffer key = part(id, page, element, page.getInt(element), page.getInt(element + 4));
-        // All keys of the child are at or above this one, and all earlier ones below it.
+        // The child's keys are all at or above this key, so all keys read so far must be below it.
         if (lastKeyBytes > 0 && compareWithLast(key) <= 0) {
           throw damaged(id, "key " + i + " is out of order with earlier pages");
         }
@@ -323,7 +330,7 @@ public final class BoltReader implements AutoCloseable {
       return Arrays.compareUnsigned(array, from, from + key.remaining(), lastKey, 0, lastKeyBytes);
     }
 
-    /** Returns a part of a page, whose position counts from its element. */
+    /** Returns a bounds-checked slice of a page. {@code position} is relative to the element. */
     private ByteBuffer part(long id, ByteBuffer page, int element, long position, int length)
         throws BoltException {
       long from = element + position;

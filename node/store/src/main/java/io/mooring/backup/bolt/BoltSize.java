@@ -1,14 +1,14 @@
 package io.mooring.backup.bolt;
 
 /**
- * The size of a database, which its first page states.
+ * The size of a database, as recorded in its first page.
  *
- * @param rootPage page with the names of the buckets
- * @param pageCount number of pages of the file
+ * @param rootPage the root page of the tree of bucket names
+ * @param pageCount the number of pages in the file
  */
 public record BoltSize(long rootPage, long pageCount) {
 
-  /** Returns the length of the file. */
+  /** Returns the file size. */
   public long bytes() {
     return pageCount * TreeLayout.PAGE_BYTES;
   }

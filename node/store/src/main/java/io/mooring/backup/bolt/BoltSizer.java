@@ -1,10 +1,10 @@
 package io.mooring.backup.bolt;
 
 /**
- * Computes the size of a database before {@link BoltWriter} writes it. It takes the same buckets
- * and entries in the same order, but only their lengths.
+ * Computes the size of a database before {@link BoltWriter} writes it. It must be given the same
+ * buckets and entries in the same order, but needs only their lengths.
  *
- * <p>Confined to one thread at a time.
+ * <p>Only one thread may use it at a time.
  */
 public final class BoltSizer {
 
@@ -15,21 +15,21 @@ public final class BoltSizer {
   private long lastPage;
 
   /**
-   * Begins the next bucket.
+   * Starts the next bucket.
    *
-   * @param length bytes of its name
+   * @param length the length of its name in bytes
    */
   public void bucket(int length) {
     endBucket();
     nameBytes = length;
   }
 
-  /** Adds an entry to the bucket. */
+  /** Adds an entry to the current bucket. */
   public void entry(int keyBytes, int valueBytes) {
     entries.entry(keyBytes, valueBytes);
   }
 
-  /** Returns the size of the database. Nothing may be added afterwards. */
+  /** Returns the size of the database. Nothing may be added afterward. */
   public BoltSize finish() {
     endBucket();
     buckets.finish();

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Writes a bbolt database from its first byte to its last, without going back and in bounded
- * memory: one page for each level of a tree, and the largest entry.
+ * Writes a bbolt database sequentially, without seeking. Memory use is bounded by one page per tree
+ * level plus the largest entry.
  *
  * <pre>
  *   page 0     1      2        3 …                                              last
@@ -20,23 +20,24 @@ import java.util.function.Consumer;
  *         +------+----- root page and number of pages --------------------------------+
  * </pre>
  *
- * <p>Trees are written from the bottom up, since a branch page names its children. The metas come
- * first, however, and name the root and the number of pages. A {@link BoltSizer} therefore goes
- * through the same content before. It needs only lengths, so this first pass copies nothing and
- * takes a small part of the time of the second. It also gives the length of the file, which
- * receivers of a snapshot are told with the first message.
+ * <p>Trees are written bottom-up, because a branch page refers to its children. However, the meta
+ * pages come first, and must contain the root page and the page count. A {@link BoltSizer}
+ * therefore makes a first pass over the same content. It needs only lengths, so it copies nothing
+ * and takes a fraction of the time of the second pass. It also yields the file size, which the
+ * first message of a backup reports to the client.
  *
- * <p>The alternatives cost more. A root at a page that is reserved ahead needs an upper bound of
- * the number of pages, and filling the gap with free pages may double the file. A temporary file
- * needs as much free disk as the store, at the time when an operator may be short of it.
+ * <p>The alternatives cost more. Reserving a page for the root in advance requires an upper bound
+ * on the page count, and padding the gap with free pages could double the file size. A temporary
+ * file requires as much free disk space as the store occupies, just when an operator may be short
+ * of it.
  *
- * <p>The caller may pause between two calls for as long as the receiver of the pages needs. Each
- * call writes at most its last entry and the pages that it completes. Confined to one thread at a
- * time.
+ * <p>The caller may pause between calls for as long as the consumer of the pages needs. Each call
+ * writes at most the previous entry and the pages that it completes. Only one thread may use a
+ * writer at a time.
  */
 public final class BoltWriter {
 
-  /** The longest key that bbolt takes. */
+  /** bbolt's maximum key length. */
   public static final int MAX_KEY_BYTES = 32768;
 
   private static final int META_COUNT = 2;
@@ -54,10 +55,10 @@ public final class BoltWriter {
   private long lastPage;
 
   /**
-   * Writes the first pages.
+   * Creates a writer, and writes the meta and freelist pages.
    *
-   * @param size what a {@link BoltSizer} has found for the same content
-   * @param out takes one or more whole pages at a time; the buffer is valid only during the call
+   * @param size the result of running a {@link BoltSizer} over the same content
+   * @param out receives one or more whole pages at a time. The buffer is valid only during the call
    */
   public BoltWriter(BoltSize size, Consumer<ByteBuffer> out) {
     this.size = size;
@@ -68,7 +69,7 @@ public final class BoltWriter {
     write(page(PageFormat.FREELIST, 0, 1), 1);
   }
 
-  /** Begins the next bucket. Names must ascend. */
+  /** Starts the next bucket. Names must be in ascending order. */
   public void bucket(byte[] name) {
     endBucket();
     Check.that(name.length > 0, "a bucket without a name");
@@ -76,17 +77,17 @@ public final class BoltWriter {
   }
 
   /**
-   * Adds an entry to the bucket. Keys must ascend, as unsigned bytes.
+   * Adds an entry to the current bucket. Keys must be in ascending unsigned byte order.
    *
-   * @param key 1 to {@link #MAX_KEY_BYTES} bytes; the position does not change
-   * @param value may be empty; the position does not change
+   * @param key 1 to {@link #MAX_KEY_BYTES} bytes; its position is not changed
+   * @param value may be empty; its position is not changed
    */
   public void entry(ByteBuffer key, ByteBuffer value) {
     Check.that(bucketName.length > 0, "an entry outside of a bucket");
     entries.add(key, value);
   }
 
-  /** Writes the last pages. */
+  /** Writes the remaining pages. */
   public void finish() {
     endBucket();
     buckets.finish();
@@ -119,7 +120,7 @@ public final class BoltWriter {
     write(page, 1);
   }
 
-  /** Returns a zeroed page with its header, which is valid until the next call. */
+  /** Returns a zeroed page with its header filled in. The buffer is valid until the next call. */
   private ByteBuffer page(int type, int count, long pageCount) {
     ByteBuffer page;
     if (pageCount == 1) {
@@ -137,22 +138,25 @@ public final class BoltWriter {
     nextPage += pageCount;
   }
 
-  /** A child of a branch page that is not written yet. */
+  /** A child of a branch page that has not been written yet. */
   @SuppressWarnings("ArrayRecordComponent") // the array never changes, and is never compared
   private record Child(byte[] key, long page) {}
 
-  /** One B+tree: the bytes of its next leaf, and the children that have no parent yet. */
+  /**
+   * A B+tree under construction: the content of its next leaf, and the children that have no parent
+   * yet.
+   */
   private final class Tree implements TreeLayout.Pages {
     private final TreeLayout layout = new TreeLayout(this);
     private final int elementFlags;
     private final List<List<Child>> levels = new ArrayList<>();
 
-    /** Keys and values of the next leaf, one behind the other. */
+    /** The next leaf's keys and values, concatenated. */
     private byte[] data = new byte[TreeLayout.PAGE_BYTES];
 
     private int dataBytes;
 
-    /** Lengths of key and value in turn. */
+    /** Alternating key and value lengths. */
     private int[] lengths = new int[64];
 
     private int lengthCount;
@@ -178,7 +182,10 @@ public final class BoltWriter {
       append(value, valueBytes);
     }
 
-    /** Compares the key at the end of the data with the one before, and keeps it. */
+    /**
+     * Checks that the key just appended to {@link #data} sorts after the previous key, and saves it
+     * for the next check.
+     */
     private void checkOrder(int keyBytes) {
       int from = dataBytes - keyBytes;
       int order = Arrays.compareUnsigned(data, from, dataBytes, lastKey, 0, lastKeyBytes);

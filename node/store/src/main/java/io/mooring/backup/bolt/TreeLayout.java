@@ -6,19 +6,21 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Decides which entries of a bucket share a page, from the lengths of keys and values alone.
+ * Assigns a bucket's entries to pages, based only on the lengths of their keys and values.
  *
- * <p>Pages are filled from the left and completed from the bottom up: a leaf when the next entry
- * does not fit, and the branch page above it when it has enough children. The last page is the root
- * of the tree.
+ * <p>Pages are filled left to right and completed bottom-up. A leaf is complete when the next entry
+ * does not fit, and a branch page when it has enough children. The last page is the root of the
+ * tree.
  *
- * <p>bbolt demands two children of each branch page; it panics later, when it deletes from a tree
- * that breaks this rule. A branch page is therefore completed only when two more children wait
- * behind it.
+ * <p>bbolt requires every branch page to have at least two children, and panics when it later
+ * deletes from a tree that violates this. A branch page is therefore completed only once two more
+ * children are waiting for the next one.
  */
 final class TreeLayout {
 
-  /** Page size of all written files. bbolt reads any size on any machine. */
+  /**
+   * The page size of every file that Mooring writes. bbolt can read any page size on any machine.
+   */
   static final int PAGE_BYTES = 4096;
 
   private static final int LEAST_CHILDREN = 2;
@@ -34,22 +36,25 @@ final class TreeLayout {
     this.pages = pages;
   }
 
-  /** Receives the decisions. */
+  /** Notified of each completed page. */
   interface Pages {
 
-    /** All entries since the last leaf form a page. It is the next child on level 0. */
+    /**
+     * Completes a leaf page with all entries since the previous leaf. It becomes the next child on
+     * level 0.
+     */
     void leaf(long pageCount);
 
     /**
-     * The oldest children of a level that have no parent yet form a branch page, which is the next
-     * child on the level above.
+     * Completes a branch page with the level's oldest children that have no parent yet. It becomes
+     * the next child on the level above.
      */
     void branch(int level, int childCount, long pageCount);
   }
 
   /**
-   * Adds the next entry. It may complete pages with earlier entries, so the caller must add the
-   * entry's bytes afterwards.
+   * Adds the next entry. This may complete pages that hold earlier entries, so the caller must
+   * append the entry's bytes after this call.
    */
   void entry(int keyBytes, int valueBytes) {
     long entryBytes = (long) PageFormat.ELEMENT_BYTES + keyBytes + valueBytes;
@@ -63,10 +68,13 @@ final class TreeLayout {
     leafBytes += entryBytes;
   }
 
-  /** Completes all pages; the last one is the root. A tree without entries is one empty leaf. */
+  /**
+   * Completes all remaining pages, ending with the root. An empty tree consists of one empty leaf.
+   */
   void finish() {
     completeLeaf();
-    // A single child is the root: all lower levels have been completed, with two children or more.
+    // A level with a single child holds the root. By then all lower levels are complete, and each
+    // had at least two children.
     for (int level = 0; levels.get(level).count > 1; level++) {
       completeRest(level, levels.get(level));
     }
@@ -90,10 +98,10 @@ final class TreeLayout {
     }
   }
 
-  /** Distributes the last children of a level over one or two pages. */
+  /** Distributes a level's remaining children over one or two pages. */
   private void completeRest(int level, Children waiting) {
     if (waiting.fitting > LEAST_CHILDREN) {
-      // One child more than fits: the last page takes two.
+      // There is one child too many for a page, so the last page gets two.
       completeBranch(level, waiting, waiting.count - LEAST_CHILDREN);
     }
     completeBranch(level, waiting, waiting.count);
@@ -116,7 +124,7 @@ final class TreeLayout {
     private int count;
     private long pageBytes = PageFormat.HEADER_BYTES;
 
-    /** Number of children that fit in a page; 0 while all of them do. */
+    /** The number of children that fit in one page, or 0 while all of them do. */
     private int fitting;
 
     void add(int length) {
@@ -130,7 +138,7 @@ final class TreeLayout {
       }
     }
 
-    /** Removes the oldest children and returns the size of a page with them. */
+    /** Removes the oldest children, and returns the size of a page that holds them. */
     long remove(int childCount) {
       int[] old = keyBytes;
       int oldCount = count;

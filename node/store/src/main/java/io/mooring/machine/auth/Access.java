@@ -15,14 +15,14 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The keys and leases that a request reads or writes, in one form for all kinds of requests. It is
- * all that the {@link Authorizer} needs to know. For a transaction it contains both branches and
- * all compares, at every depth.
+ * The keys and leases that a request reads or writes, in a form common to all request types. This
+ * is all that the {@link Authorizer} needs to know about a request. For a transaction, it covers
+ * both branches and all compares, at every depth.
  *
- * @param need the least that the caller must have
- * @param name the user or role that {@code OWN_USER} and {@code OWN_ROLE} refer to; else empty
- * @param reads key ranges that influence the reply
- * @param writes key ranges that may change
+ * @param need the minimum privilege that the caller must have
+ * @param name the user or role that {@code OWN_USER} or {@code OWN_ROLE} refers to; otherwise empty
+ * @param reads the key ranges that affect the response
+ * @param writes the key ranges that may change
  * @param leasesRead leases whose attached keys must all be readable
  * @param leasesWritten leases whose attached keys must all be writable
  */
@@ -34,19 +34,21 @@ public record Access(
     List<Long> leasesRead,
     List<Long> leasesWritten) {
 
-  /** The least that a caller must have. */
+  /** The minimum privilege that a caller must have. */
   public enum Need {
-    /** Nothing: proposals of the members themselves, and requests without credentials. */
+    /**
+     * No privilege. Used for the members' own proposals, and for requests that need no credentials.
+     */
     NOTHING,
-    /** Any user. */
+    /** Any authenticated user. */
     USER,
-    /** A user with permissions for all keys and leases of the request. */
+    /** A user with permissions on all keys and leases in the request. */
     PERMISSIONS,
-    /** The user that the request names, or a user with the role root. */
+    /** The user named in the request, or a user with the root role. */
     OWN_USER,
-    /** A user with the role that the request names, or with the role root. */
+    /** A user with the role named in the request, or with the root role. */
     OWN_ROLE,
-    /** A user with the role root. */
+    /** A user with the root role. */
     ROOT
   }
 
@@ -91,7 +93,7 @@ public record Access(
     };
   }
 
-  /** Returns what a range accesses. */
+  /** Returns what a range request accesses. */
   public static Access of(RangeRequest request) {
     return new Builder().range(request).build();
   }
@@ -101,36 +103,33 @@ public record Access(
     return new Builder().txn(request).build();
   }
 
-  /** Returns the access of a watch, which reads a range. */
+  /** Returns read access to a range, as a watch needs. */
   public static Access reading(KeyRange keys) {
     return reading(List.of(keys));
   }
 
-  /** Returns the access of a request that reads several ranges. */
+  /** Returns read access to several ranges. */
   public static Access reading(List<KeyRange> keys) {
     return new Access(Need.PERMISSIONS, "", keys, List.of(), List.of(), List.of());
   }
 
-  /** Returns the access of a request that writes a range. */
+  /** Returns write access to a range. */
   public static Access writing(KeyRange keys) {
     return new Access(Need.PERMISSIONS, "", List.of(), List.of(keys), List.of(), List.of());
   }
 
-  /** Returns the access of a request that reads all keys of some leases. */
+  /** Returns read access to all keys of the given leases. */
   public static Access readingKeysOf(List<Long> leaseIds) {
-    List<Long> ids = Collections.unmodifiableList(leaseIds); // a copy would box millions of ids
+    List<Long> ids = Collections.unmodifiableList(leaseIds); // a copy could box millions of IDs
     return new Access(Need.PERMISSIONS, "", List.of(), List.of(), ids, List.of());
   }
 
-  /**
-   * Returns the access of a request that writes all keys of a lease, such as a revocation or
-   * renewal.
-   */
+  /** Returns write access to all keys of a lease, as a revocation or renewal needs. */
   public static Access writingKeysOf(long leaseId) {
     return new Access(Need.PERMISSIONS, "", List.of(), List.of(), List.of(), List.of(leaseId));
   }
 
-  /** Returns the access of a request without keys. */
+  /** Returns the access for a request that involves no keys. */
   public static Access need(Need need) {
     return need(need, "");
   }
@@ -191,7 +190,7 @@ public record Access(
 
     Access build() {
       if (reads.isEmpty() && writes.isEmpty()) {
-        return need(Need.NOTHING); // an empty transaction, which etcd answers without a user
+        return need(Need.NOTHING); // an empty transaction, which etcd allows without a user
       }
       return new Access(Need.PERMISSIONS, "", reads, writes, List.of(), leasesWritten);
     }

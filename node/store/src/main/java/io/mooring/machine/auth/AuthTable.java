@@ -23,7 +23,8 @@ import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Users, roles and permissions at one applied index. Immutable; any thread. Rows:
+ * The users, roles and permissions at one applied index. Immutable and thread-safe. They are stored
+ * in these rows:
  *
  * <pre>
  * META       "auth"     ->  AuthState
@@ -33,10 +34,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AuthTable {
 
-  /** The user and the role that may do everything. */
+  /** The name of the user, and of the role, with unrestricted access. */
   public static final String ROOT = "root";
 
-  /** Authentication is off, and nothing was ever changed. */
+  /** The initial state, in which authentication is disabled and nothing has been changed. */
   public static final AuthTable OFF =
       new AuthTable(
           AuthState.newBuilder().setRevision(1).build(),
@@ -46,10 +47,13 @@ public final class AuthTable {
 
   private static final byte[] STATE_ROW = "auth".getBytes(StandardCharsets.US_ASCII);
 
-  /** A user's objects and cached password, apart from names and hashes. */
+  /** Heap used by a user's objects and cached password, excluding names and hashes. */
   private static final int USER_BYTES = 640;
 
-  /** A user's name is also the key of the table, and of the permission and password caches. */
+  /**
+   * A user record is counted this many times, because its name is also a key in this table and in
+   * the permission and password caches.
+   */
   private static final int USER_COPIES = 4;
 
   private static final int USER_ROLE_BYTES = 48;
@@ -61,10 +65,13 @@ public final class AuthTable {
   private final PersistentTree<Role> roles;
   private final long heapBytes;
 
-  /** What names without a user get. They are not cached, since clients can choose them. */
+  /**
+   * The permissions for unknown user names. Those names are not cached, because clients can choose
+   * them freely.
+   */
   private final Permissions noPermissions = new Permissions(List.of());
 
-  /** The permissions of users, computed at their first use. Each table has its own. */
+  /** Each user's permissions, computed on first use. Every table instance has its own cache. */
   private final ConcurrentMap<String, Permissions> permissions = new ConcurrentHashMap<>();
 
   private AuthTable(
@@ -102,17 +109,20 @@ public final class AuthTable {
     }
   }
 
-  /** Whether requests need a user. */
+  /** Returns whether authentication is enabled. */
   public boolean enabled() {
     return state.getEnabled();
   }
 
-  /** Starts at 1, and grows with every change of users, roles or permissions. */
+  /**
+   * Returns the auth revision, which starts at 1 and increases with every change to users, roles or
+   * permissions.
+   */
   public long revision() {
     return state.getRevision();
   }
 
-  /** Returns an estimate of the heap that the users and roles need. */
+  /** Returns an estimate of the heap used by the users and roles. */
   public long heapBytes() {
     return heapBytes;
   }
@@ -134,13 +144,16 @@ public final class AuthTable {
             + (long) PERMISSION_BYTES * role.getKeyPermissionCount();
   }
 
-  /** Returns a user, or null. */
+  /** Returns a user, or null if it does not exist. */
   public @Nullable User user(String name) {
     UserRecord found = users.get(key(name));
     return found == null ? null : found.getUser();
   }
 
-  /** Returns a role, or null. Users may have the role root without such a role. */
+  /**
+   * Returns a role, or null if it does not exist. A user may have the root role even if no such
+   * role has been created.
+   */
   public @Nullable Role role(String name) {
     return roles.get(key(name));
   }
@@ -166,10 +179,11 @@ public final class AuthTable {
   }
 
   /**
-   * Returns the lowest revision of valid tokens of a user: older ones were issued for another
-   * password, for a deleted user of the same name, or before authentication was disabled.
+   * Returns the lowest auth revision at which a user's tokens are valid. Older tokens were issued
+   * for a previous password, for a deleted user with the same name, or before authentication was
+   * disabled.
    *
-   * @return {@link Long#MAX_VALUE} when there is no such user
+   * @return {@link Long#MAX_VALUE} if there is no such user
    */
   public long credentialRevision(String name) {
     UserRecord found = users.get(key(name));
@@ -178,40 +192,40 @@ public final class AuthTable {
         : Math.max(found.getCredentialRevision(), state.getDisabledRevision());
   }
 
-  /** Whether a user exists and has the role root. */
+  /** Returns whether a user exists and has the root role. */
   boolean isRoot(String name) {
     return permissionsOf(name).root;
   }
 
-  /** Whether a user exists and has a role. */
+  /** Returns whether a user exists and has the given role. */
   boolean hasRole(String name, String role) {
     User found = user(name);
     return found != null && found.getRolesList().contains(role);
   }
 
-  /** Whether the roles of an existing user allow to read a range. */
+  /** Returns whether an existing user's roles allow reading a range. */
   boolean mayRead(String name, KeyRange range) {
     return permissionsOf(name).ranges().reads.covers(range);
   }
 
-  /** Whether the roles of an existing user allow to write a range. */
+  /** Returns whether an existing user's roles allow writing a range. */
   boolean mayWrite(String name, KeyRange range) {
     return permissionsOf(name).ranges().writes.covers(range);
   }
 
-  /** Returns the keys that the roles of an existing user allow to read. */
+  /** Returns the keys that an existing user's roles allow reading. */
   KeyRangeSet readable(String name) {
     return permissionsOf(name).ranges().reads;
   }
 
-  /** Returns the keys that the roles of an existing user allow to write. */
+  /** Returns the keys that an existing user's roles allow writing. */
   KeyRangeSet writable(String name) {
     return permissionsOf(name).ranges().writes;
   }
 
   /**
-   * Returns an object that identifies a user's permissions in this table. Any change of users or
-   * roles creates a new table, and so new tokens. Holding a token retains nothing else.
+   * Returns an object that identifies a user's permissions in this table. Any change to users or
+   * roles creates a new table, and therefore new tokens. A token keeps no other objects reachable.
    */
   Object permissionsToken(String name) {
     return permissionsOf(name).token;
@@ -228,19 +242,20 @@ public final class AuthTable {
         : permissions.computeIfAbsent(name, first -> new Permissions(user.getRolesList()));
   }
 
-  /** What the roles of a user allow together. */
+  /** The combined permissions of a user's roles. */
   private final class Permissions {
     private final List<String> roleNames;
 
-    /** Whether one of them is root, which allows everything. */
+    /** Whether one of the roles is root, which allows everything. */
     final boolean root;
 
     /** See {@link #permissionsToken}. */
     final Object token = new Object();
 
     /**
-     * Each user has a copy of the ranges of a shared role, so together they can be far larger than
-     * the table. The garbage collector drops them when the heap is short.
+     * Each user has its own copy of a shared role's ranges, so the copies together can be far
+     * larger than the table. The soft reference lets the garbage collector drop them under memory
+     * pressure.
      */
     private volatile @Nullable SoftReference<Ranges> ranges;
 
@@ -283,52 +298,52 @@ public final class AuthTable {
     return new Ranges(KeyRangeSet.of(reads), KeyRangeSet.of(writes));
   }
 
-  /** Returns the single values. */
+  /** Returns the global auth state, such as the enabled flag and the auth revision. */
   public AuthState state() {
     return state;
   }
 
-  /** Returns a user with its revision, or null. */
+  /** Returns a user together with its credential revision, or null if it does not exist. */
   public @Nullable UserRecord userRecord(String name) {
     return users.get(key(name));
   }
 
-  /** Returns this table with other single values. */
+  /** Returns a copy with a different global auth state. */
   public AuthTable with(AuthState changed) {
     return new AuthTable(changed, users, roles, heapBytes);
   }
 
-  /** Returns this table with a user added or replaced. */
+  /** Returns a copy with a user added or replaced. */
   public AuthTable with(UserRecord user) {
     byte[] key = user.getUser().getName().toByteArray();
     long bytes = heapBytes - bytesOf(users.get(key)) + bytesOf(user);
     return new AuthTable(state, users.put(key, user), roles, bytes);
   }
 
-  /** Returns this table without a user. */
+  /** Returns a copy with a user removed. */
   public AuthTable withoutUser(String name) {
     long bytes = heapBytes - bytesOf(userRecord(name));
     return new AuthTable(state, users.remove(key(name)), roles, bytes);
   }
 
-  /** Returns this table with a role added or replaced. */
+  /** Returns a copy with a role added or replaced. */
   public AuthTable with(Role role) {
     byte[] key = role.getName().toByteArray();
     long bytes = heapBytes - bytesOf(roles.get(key)) + bytesOf(role);
     return new AuthTable(state, users, roles.put(key, role), bytes);
   }
 
-  /** Returns this table without a role. Users keep its name among their roles. */
+  /** Returns a copy with a role removed. This does not revoke the role from its users. */
   public AuthTable withoutRole(String name) {
     return new AuthTable(state, users, roles.remove(key(name)), heapBytes - bytesOf(role(name)));
   }
 
-  /** Returns the key of a user's or role's row. */
+  /** Returns the row key for a user or role. */
   public static byte[] key(String name) {
     return ByteString.copyFromUtf8(name).toByteArray();
   }
 
-  /** Returns the key of the row of single values. */
+  /** Returns the row key for the global auth state. */
   public static byte[] stateKey() {
     return STATE_ROW.clone();
   }

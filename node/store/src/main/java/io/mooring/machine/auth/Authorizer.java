@@ -9,12 +9,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a request is allowed. This is the only place that does: every request is first
- * turned into its {@link Access}, whatever its kind. Commands are checked at apply, against
- * replicated state; reads against the auth table of the view that serves them. Anything that is not
+ * The only place that decides whether a request is allowed. Every kind of request is first
+ * converted to an {@link Access}. Commands are checked against the replicated state when they are
+ * applied, and reads are checked against the auth table of the view that serves them. Anything not
  * explicitly allowed is denied.
  *
- * <p>The errors and their order are etcd's (server/auth/store.go).
+ * <p>The errors and their precedence match etcd's (server/auth/store.go).
  */
 public final class Authorizer {
 
@@ -23,24 +23,33 @@ public final class Authorizer {
   /** Finds the keys that are attached to a lease. */
   @FunctionalInterface
   public interface LeaseKeys {
-    /** Tests the keys of a lease until one fails; there are none if it does not exist. */
+    /**
+     * Returns whether all of a lease's keys pass a test, stopping at the first failure. A lease
+     * that does not exist has no keys.
+     */
     boolean allMatch(long leaseId, Predicate<byte[]> test);
   }
 
-  /** Returns whether a caller may do everything, so that no keys of leases matter. */
+  /**
+   * Returns whether a caller has the root role, in which case the keys of leases need not be
+   * checked.
+   */
   public static boolean isRoot(AuthTable auth, Caller caller) {
     return auth.isRoot(caller.user());
   }
 
-  /** Returns why an access without leases is denied, or null. */
+  /**
+   * Checks an access that involves no leases. Returns the error if it is denied, or null if it is
+   * allowed.
+   */
   public static @Nullable WireError check(AuthTable auth, Caller caller, Access access) {
     return check(auth, caller, access, (leaseId, test) -> true);
   }
 
   /**
-   * Returns why an access is denied, or null.
+   * Checks an access. Returns the error if it is denied, or null if it is allowed.
    *
-   * @param leaseKeys called for each lease of the access, unless the caller may do everything
+   * @param leaseKeys called for each lease in the access, unless the caller has the root role
    */
   public static @Nullable WireError check(
       AuthTable auth, Caller caller, Access access, LeaseKeys leaseKeys) {
@@ -67,21 +76,21 @@ public final class Authorizer {
     return isOutdated(auth, caller) ? null : auth.permissionsToken(caller.user());
   }
 
-  /** Returns all keys that a caller may read, as ascending ranges that do not touch. */
+  /** Returns all keys that a caller may read, as sorted, non-adjacent ranges. */
   public static List<KeyRange> readable(AuthTable auth, Caller caller) {
     return !auth.enabled() || isRoot(auth, caller)
         ? List.of(KeyRange.ofPrefix(ByteString.EMPTY))
         : auth.readable(caller.user()).ranges();
   }
 
-  /** Returns whether a caller may write at least one key of a range. */
+  /** Returns whether a caller may write at least one key in a range. */
   public static boolean mayWriteAny(AuthTable auth, Caller caller, KeyRange keys) {
     return !auth.enabled()
         || isRoot(auth, caller)
         || auth.writable(caller.user()).ranges().stream().anyMatch(keys::overlaps);
   }
 
-  /** Returns the users that have an access, sorted by name. */
+  /** Returns the names of the users who are allowed an access, sorted. */
   public static List<String> usersWith(AuthTable auth, Access access) {
     return auth.userNames().stream()
         .filter(name -> check(auth, new Caller(name, auth.revision()), access) == null)
@@ -107,7 +116,7 @@ public final class Authorizer {
     KeyCheck keys = new KeyCheck(auth, user);
     boolean allowed = auth.isRoot(user) || keys.permits(access, leaseKeys);
     if (access.reads().isEmpty() && access.writes().isEmpty() && !keys.foundAttached) {
-      return null; // leases without keys
+      return null; // the access covers only leases that have no keys
     }
     if (isOutdated(auth, caller)) {
       return EtcdError.OLD_AUTH_REVISION;
@@ -115,12 +124,15 @@ public final class Authorizer {
     return allowed ? null : EtcdError.PERMISSION_DENIED;
   }
 
-  /** Whether a caller was authenticated in an earlier state, with possibly other permissions. */
+  /**
+   * Returns whether a caller was authenticated at an older auth revision, when its permissions may
+   * have been different.
+   */
   private static boolean isOutdated(AuthTable auth, Caller caller) {
     return Long.compareUnsigned(caller.authRevision(), auth.revision()) < 0;
   }
 
-  /** Checks the keys of an access one by one, since a lease may have millions. */
+  /** Checks the keys in an access one at a time, because a lease may have millions. */
   private static final class KeyCheck {
     private final AuthTable auth;
     private final String user;

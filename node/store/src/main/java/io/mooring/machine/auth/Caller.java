@@ -3,17 +3,20 @@ package io.mooring.machine.auth;
 import io.mooring.api.internalpb.Command;
 
 /**
- * The user that sent a request, as authenticated by the member that received it.
+ * The user who sent a request, as authenticated by the member that received it.
  *
- * @param user name; empty without authentication
- * @param authRevision revision of the auth table that was used for authentication, unsigned
+ * @param user the user name; empty if the request is unauthenticated
+ * @param authRevision the auth revision at which the user was authenticated; unsigned
  */
 public record Caller(String user, long authRevision) {
 
-  /** No user: the request had no token, or authentication is off. */
+  /** The caller of a request that had no token, or that was sent with authentication disabled. */
   public static final Caller ANONYMOUS = new Caller("", 0);
 
-  /** Returns a caller whose login no change of the users outdates. Its permissions still apply. */
+  /**
+   * Returns a caller whose credentials never become outdated when users or roles change. Its
+   * permissions are still checked.
+   */
   public static Caller timeless(String user) {
     return new Caller(user, -1);
   }

@@ -13,7 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The active alarms at one applied index. Immutable; any thread. Rows of {@link Table#ALARM}:
+ * The active alarms at one applied index. Immutable and thread-safe. They are stored in {@link
+ * Table#ALARM}:
  *
  * <pre>
  * | member id, 8 | alarm type, 4 |  ->  nothing
@@ -21,7 +22,6 @@ import java.util.List;
  */
 public final class AlarmTable {
 
-  /** A table without alarms. */
   public static final AlarmTable EMPTY = new AlarmTable(PersistentTree.empty());
 
   private final PersistentTree<AlarmMember> alarms;
@@ -52,7 +52,7 @@ public final class AlarmTable {
     return table;
   }
 
-  /** Returns the key of an alarm's row. */
+  /** Returns the row key for an alarm. */
   public static byte[] key(AlarmMember alarm) {
     return ByteBuffer.allocate(12)
         .putLong(alarm.getMemberID())
@@ -60,12 +60,15 @@ public final class AlarmTable {
         .array();
   }
 
-  /** Returns whether some member is out of space, so that puts and grants are refused. */
+  /**
+   * Returns whether any member has a NOSPACE alarm, in which case puts and lease grants are
+   * rejected.
+   */
   public boolean noSpace() {
     return noSpace;
   }
 
-  /** Returns whether some member's data is corrupt, so that all writes are refused. */
+  /** Returns whether any member has a CORRUPT alarm, in which case all writes are rejected. */
   public boolean corrupt() {
     return corrupt;
   }
@@ -75,7 +78,7 @@ public final class AlarmTable {
     return alarms.size();
   }
 
-  /** Returns whether exactly this alarm is active. */
+  /** Returns whether an alarm with this member and type is active. */
   public boolean contains(AlarmMember alarm) {
     return alarms.get(key(alarm)) != null;
   }
@@ -87,15 +90,15 @@ public final class AlarmTable {
         : alarm.getAlarm().name();
   }
 
-  /** Returns the active alarms of a type, or all for {@link AlarmType#NONE}. */
+  /** Returns the active alarms of one type, or all of them for {@link AlarmType#NONE}. */
   public List<AlarmMember> list(AlarmType type) {
     return list(type.getNumber());
   }
 
   /**
-   * Returns active alarms, ordered by unsigned member id, then type.
+   * Returns active alarms, ordered by unsigned member ID and then by type.
    *
-   * @param type number of the type; that of {@link AlarmType#NONE} for all
+   * @param type the type's number. The number of {@link AlarmType#NONE} selects all alarms
    */
   public List<AlarmMember> list(int type) {
     List<AlarmMember> found = new ArrayList<>();
@@ -108,12 +111,12 @@ public final class AlarmTable {
     return found;
   }
 
-  /** Returns this table with an alarm added. */
+  /** Returns a copy with an alarm added. */
   public AlarmTable with(AlarmMember alarm) {
     return new AlarmTable(alarms.put(key(alarm), alarm));
   }
 
-  /** Returns this table without an alarm. */
+  /** Returns a copy with an alarm removed. */
   public AlarmTable without(AlarmMember alarm) {
     return new AlarmTable(alarms.remove(key(alarm)));
   }

@@ -7,19 +7,19 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Computes the ids of members and clusters as etcd does
- * (server/etcdserver/api/membership/member.go), so that tools that store these ids keep working.
+ * Computes member and cluster IDs the same way as etcd
+ * (server/etcdserver/api/membership/member.go), so that tools that store these IDs keep working.
  */
 public final class MemberIds {
 
   private MemberIds() {}
 
   /**
-   * Returns the id of a member: the first 8 bytes, big endian, of SHA-1 over the sorted peer URLs
-   * and a suffix.
+   * Returns a member ID: the first 8 bytes, big-endian, of the SHA-1 of the sorted peer URLs and a
+   * suffix.
    *
-   * @param suffix the cluster token for a member of a new cluster; for a member that is added
-   *     later, the current Unix time in seconds, in decimal
+   * @param suffix the cluster token for an initial member, or the current Unix time in decimal
+   *     seconds for a member added later
    */
   public static long member(Collection<String> peerUrls, String suffix) {
     String text = String.join("", peerUrls.stream().sorted().toList()) + suffix;
@@ -27,15 +27,17 @@ public final class MemberIds {
   }
 
   /**
-   * Returns the id of a member that finds its place by itself. The upper half is a hash of the id
-   * of its data directory. The lower half is a hash of the upper one, by which every member
-   * recognizes such an id without a further field in the replicated state.
+   * Returns the ID for a member that bootstraps or joins automatically. The upper half is a hash of
+   * its data directory's ID. The lower half is a hash of the upper half, which lets any member
+   * recognize such an ID without an extra field in the replicated state.
    */
   public static long automatic(long directoryId) {
     return withCheck(digest(bytes(directoryId)) >>> Integer.SIZE);
   }
 
-  /** Returns whether an id is {@link #automatic}. Of other ids, one in four billion seems so. */
+  /**
+   * Returns whether an ID is {@link #automatic}. The false positive rate is one in four billion.
+   */
   public static boolean isAutomatic(long memberId) {
     return memberId == withCheck(memberId >>> Integer.SIZE);
   }
@@ -49,8 +51,8 @@ public final class MemberIds {
   }
 
   /**
-   * Returns the id of a cluster: the first 8 bytes of SHA-1 over the ids of its members, ascending,
-   * unsigned and big endian.
+   * Returns a cluster ID: the first 8 bytes of the SHA-1 of its member IDs, encoded big-endian in
+   * ascending unsigned order.
    */
   public static long cluster(Collection<Long> memberIds) {
     List<Long> ascending = memberIds.stream().sorted(Long::compareUnsigned).toList();

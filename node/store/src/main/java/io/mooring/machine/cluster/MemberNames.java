@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Names members in messages to operators, with the name that operators know and the id that {@code
- * etcdctl member} expects, for example {@code m2 (8e9e05c52164694d)}. A member that has not started
- * yet has no name in the member table; it gets its name from {@code --initial-cluster}, or else its
- * peer URL. Any thread.
+ * Formats members for messages to operators, with both the name that operators know and the ID that
+ * {@code etcdctl member} expects, for example {@code m2 (8e9e05c52164694d)}. A member that has not
+ * started yet has no name in the member table, so its name from {@code --initial-cluster} is used,
+ * or else its peer URL. Thread-safe.
  */
 public final class MemberNames {
 
@@ -18,10 +18,10 @@ public final class MemberNames {
   private final Supplier<MemberTable> table;
 
   /**
-   * Creates the names of a cluster.
+   * Creates the formatter for a cluster.
    *
-   * @param initial the members as known at start, until the member table contains them
-   * @param table supplies the newest member table
+   * @param initial the members known at startup, used until the member table contains them
+   * @param table supplies the latest member table
    */
   public MemberNames(List<Member> initial, Supplier<MemberTable> table) {
     this.table = table;
@@ -30,13 +30,13 @@ public final class MemberNames {
     }
   }
 
-  /** Returns the name and id of a member, or the id alone if the member is unknown. */
+  /** Returns a member's name and ID, or only the ID if the member is unknown. */
   public String of(long memberId) {
     Member known = table.get().get(memberId);
     return known == null ? label(initial.getOrDefault(memberId, ""), memberId) : of(known);
   }
 
-  /** Returns the name and id of a member, which may have been removed. */
+  /** Returns a member's name and ID, even if it has been removed. */
   public String of(Member member) {
     String name = member.getName();
     return label(

@@ -17,17 +17,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members at one applied index, and the ids of removed members, which are never used again.
- * Consensus takes its configuration from this table and from nothing else. Immutable; any thread.
- * Rows of {@link Table#MEMBER}:
+ * The members at one applied index, and the IDs of removed members, which are never reused. This
+ * table is the only source of Raft's configuration. Immutable and thread-safe. It is stored in
+ * {@link Table#MEMBER}:
  *
  * <pre>
- * | member id, 8, unsigned |  ->  an encoded etcdserverpb.Member; nothing when it was removed
+ * | member id, 8, unsigned |  ->  an encoded etcdserverpb.Member; empty if it was removed
  * </pre>
  */
 public final class MemberTable {
 
-  /** A table without members. */
   public static final MemberTable EMPTY =
       new MemberTable(PersistentTree.empty(), PersistentTree.empty());
 
@@ -73,32 +72,32 @@ public final class MemberTable {
     }
   }
 
-  /** Returns the key of a member's row. */
+  /** Returns the row key for a member. */
   public static byte[] key(long memberId) {
     return ByteBuffer.allocate(Long.BYTES).putLong(memberId).array();
   }
 
-  /** Returns the value of a removed member's row. */
+  /** Returns the row value that marks a member as removed. */
   public static byte[] removedRow() {
     return REMOVED;
   }
 
-  /** Returns a member, or null. */
+  /** Returns a member, or null if it does not exist. */
   public @Nullable Member get(long memberId) {
     return members.get(key(memberId));
   }
 
-  /** Returns whether the member with an id was removed. */
+  /** Returns whether the member with this ID has been removed. */
   public boolean wasRemoved(long memberId) {
     return removed.get(key(memberId)) != null;
   }
 
-  /** Returns whether any member was ever removed. */
+  /** Returns whether any member has ever been removed. */
   public boolean hasRemoved() {
     return removed.size() > 0;
   }
 
-  /** Returns the ids of all removed members. */
+  /** Returns the IDs of all removed members. */
   public Set<Long> removed() {
     Set<Long> ids = new HashSet<>();
     TreeCursor<Boolean> cursor = removed.cursor();
@@ -108,7 +107,7 @@ public final class MemberTable {
     return ids;
   }
 
-  /** Returns all members, in ascending order of their unsigned ids. */
+  /** Returns all members, ordered by unsigned ID. */
   public List<Member> list() {
     List<Member> all = new ArrayList<>();
     TreeCursor<Member> cursor = members.cursor();
@@ -118,12 +117,12 @@ public final class MemberTable {
     return all;
   }
 
-  /** Returns the ids of the voters, unsigned and ascending; immutable. */
+  /** Returns the voters' IDs as an immutable list, in ascending unsigned order. */
   public List<Long> voters() {
     return voters;
   }
 
-  /** Returns the ids of the learners, unsigned and ascending; immutable. */
+  /** Returns the learners' IDs as an immutable list, in ascending unsigned order. */
   public List<Long> learners() {
     return learners;
   }
@@ -136,7 +135,7 @@ public final class MemberTable {
     return learners.contains(memberId);
   }
 
-  /** Returns whether any member except one uses any of some peer URLs. */
+  /** Returns whether any member other than {@code exceptId} uses one of the given peer URLs. */
   public boolean usesPeerUrl(Collection<String> urls, long exceptId) {
     for (Member member : list()) {
       for (String url : member.getPeerURLsList()) {
@@ -148,7 +147,7 @@ public final class MemberTable {
     return false;
   }
 
-  /** Returns this table with a member added or replaced. */
+  /** Returns a copy with a member added or replaced. */
   public MemberTable with(Member member) {
     Check.that(
         !wasRemoved(member.getID()), "a removed member id is used again (R21)", member.getID());
@@ -156,14 +155,14 @@ public final class MemberTable {
   }
 
   /**
-   * Returns this table without the record that a member was removed. Only for a member that founds
-   * a new cluster with its data: no member of that cluster has known it as removed.
+   * Returns a copy that no longer records a member as removed. Only for a member that bootstraps a
+   * new cluster from its own data, because no member of that cluster has ever seen it removed.
    */
   public MemberTable readmit(long memberId) {
     return new MemberTable(members, removed.remove(key(memberId)));
   }
 
-  /** Returns this table without a member. Its id cannot be used again. */
+  /** Returns a copy with a member removed. Its ID cannot be reused. */
   public MemberTable without(long memberId) {
     Check.that(get(memberId) != null, "removing an unknown member (R21)", memberId);
     return new MemberTable(members.remove(key(memberId)), removed.put(key(memberId), true));

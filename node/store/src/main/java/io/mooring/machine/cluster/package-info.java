@@ -1,6 +1,7 @@
 /**
- * Members and alarms as replicated state: immutable tables and their rows in the engine. The apply
- * thread creates new tables, any thread may read them. They never contact other members.
+ * Members and alarms as replicated state: immutable tables, and their rows in the engine. Start
+ * with {@link io.mooring.machine.cluster.MemberTable}. The apply thread creates new tables, and any
+ * thread may read them. Nothing here contacts other members.
  *
  * <p>Internal: not a supported API.
  */

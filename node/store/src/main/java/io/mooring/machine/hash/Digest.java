@@ -4,10 +4,10 @@ import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 
 /**
- * 64-bit digests of bytes and numbers. They detect accidental differences between members, and are
- * no protection against an attacker. Two checksums side by side detect every change of up to 32
- * neighbouring bits. The final mix spreads their bits, so that sums of digests are as good as
- * single digests.
+ * 64-bit digests of bytes and numbers. They detect accidental differences between members, but
+ * offer no protection against an attacker. Concatenating two checksums detects every change within
+ * 32 consecutive bits. The final mix spreads their bits, so that a sum of digests is as strong as a
+ * single digest.
  */
 public final class Digest {
 
@@ -16,7 +16,6 @@ public final class Digest {
   private final CRC32 first = new CRC32();
   private final CRC32C second = new CRC32C();
 
-  /** Returns the digest of bytes. */
   public long of(byte[] bytes) {
     first.reset();
     second.reset();
@@ -26,14 +25,16 @@ public final class Digest {
   }
 
   /**
-   * Continues a digest with another number. This is one to one in each argument: different digests
-   * stay different as long as the numbers that follow are equal.
+   * Extends a digest with another number. The function is injective in each argument, so different
+   * digests stay different as long as they are extended with the same numbers.
    */
   public static long chain(long digest, long next) {
     return mix(digest + ODD * next);
   }
 
-  /** The final mix of SplitMix64: one to one, and every input bit influences every output bit. */
+  /**
+   * The SplitMix64 finalizer. It is a bijection in which every input bit affects every output bit.
+   */
   private static long mix(long value) {
     long z = (value ^ (value >>> 30)) * 0xbf58476d1ce4e5b9L;
     z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;

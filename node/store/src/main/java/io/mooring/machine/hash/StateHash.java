@@ -20,63 +20,72 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A hash of the whole replicated state at one applied index. Members with the same log have the
- * same hash, whatever engine they use, and regardless of batches, restarts, installed snapshots and
- * engine maintenance. It consists of three parts, and each change updates them without a scan of
- * the store:
+ * same hash, regardless of their engines, batching, restarts, installed Raft snapshots and engine
+ * maintenance. It has three parts, all of which are updated incrementally without scanning the
+ * store:
  *
  * <ul>
- *   <li><b>writes</b>, a chain over all changes in order: versions with their values, tombstones,
- *       rows and compactions. Nothing is ever removed from it, so a compaction costs one step,
- *       however much it frees. Every step is one to one, so members that once wrote something
- *       different have different hashes from then on.
- *   <li><b>live</b>, the sum of the digests of all live keys with their revisions, version and
+ *   <li><b>writes</b> is a hash chain over all changes in order: versions with their values,
+ *       tombstones, table rows and compactions. Nothing is ever removed from it, so a compaction
+ *       costs one step no matter how much it frees. Every step is injective, so once two members
+ *       have written something different, their hashes differ from then on.
+ *   <li><b>live</b> is the sum of the digests of all live keys, with their revisions, version and
  *       lease. A put subtracts the digest of the version that it replaces, whose metadata it has
- *       read anyway. Values are not part of it: a delete would have to read the old value to
- *       subtract it.
- *   <li><b>rows</b>, the sum of the digests of all rows of the small tables, such as leases,
+ *       already read. Values are excluded, because a delete would otherwise have to read the old
+ *       value in order to subtract it.
+ *   <li><b>rows</b> is the sum of the digests of all rows in the small tables, such as leases,
  *       members and alarms.
  * </ul>
  *
- * <p>The chain proves that members did the same, the sums prove what is stored: {@link #content}
- * computes them from an engine by a full scan, and the verifier in slices. {@code LEASE_KEY} rows
- * are not hashed, because they follow from the leases of live keys.
+ * <p>The chain shows that members made the same changes, and the sums show what is actually stored.
+ * {@link #content} recomputes the sums from an engine in one full scan, and the verifier does so in
+ * slices. {@code LEASE_KEY} rows are not hashed, because they can be derived from the leases of
+ * live keys.
  *
- * <p>The hash is part of each engine commit, in the row {@code state-hash} of {@link Table#META}:
+ * <p>Every engine commit stores the hash in the {@code state-hash} row of {@link Table#META}:
  *
  * <pre>
- * | construction 1 | writes 8 | live 8 | rows 8 | checkpoint index 8, hash 8 |*  oldest first
+ * | hash version 1 | writes 8 | live 8 | rows 8 | checkpoint index 8, hash 8 |*  oldest first
  * </pre>
  *
- * <p>At each applied index that is a multiple of {@link #CHECKPOINT_ENTRIES} the hash is remembered
- * as a {@link Checkpoint}. Members compare those outside the log. Apply thread.
+ * <p>Whenever the applied index is a multiple of {@link #CHECKPOINT_ENTRIES}, the hash is recorded
+ * as a {@link Checkpoint}. Members compare checkpoints outside the Raft log. Confined to the apply
+ * thread.
  */
 public final class StateHash {
 
-  /** Version of the hash; increased when the same history leads to another hash than before. */
+  /**
+   * The version of the hash algorithm. Increment it whenever the same history would produce a
+   * different hash.
+   */
   public static final int CONSTRUCTION = 2;
 
-  /** Entries between two checkpoints. */
+  /** The number of log entries between checkpoints. */
   public static final int CHECKPOINT_ENTRIES = 1_024;
 
-  /** Checkpoints that each commit stores, so that a member can be compared after a restart. */
+  /**
+   * The number of checkpoints stored with each commit, so that a member can still be compared after
+   * a restart.
+   */
   static final int STORED_CHECKPOINTS = 16;
 
   /**
-   * Checkpoints in memory. A comparison comes seconds later, also at the highest rate of writes.
+   * The number of checkpoints kept in memory. It must cover the seconds until they are compared,
+   * even at the highest write rate.
    */
   static final int REMEMBERED_CHECKPOINTS = 1_024;
 
   private static final byte[] ROW = "state-hash".getBytes(StandardCharsets.US_ASCII);
   private static final int HEAD_BYTES = 1 + 3 * Long.BYTES;
 
-  // Kinds of changes in the chain; these numbers are part of the hash.
+  // Change types in the chain. These numbers are part of the hash.
   private static final long PUT = 1;
   private static final long DELETE = 2;
   private static final long ROW_PUT = 3;
   private static final long ROW_DELETE = 4;
   private static final long COMPACT = 5;
 
-  /** The two sums, as {@link #content} computes them. */
+  /** The <b>live</b> and <b>rows</b> sums, which {@link #content} can recompute from a store. */
   public record Sums(long live, long rows) {}
 
   private final Digest digest = new Digest();
@@ -91,14 +100,15 @@ public final class StateHash {
   }
 
   /**
-   * Returns a hash for a machine that has skipped some changes. It takes no checkpoints and stores
-   * nothing, so its meaningless value reaches neither an engine nor another member.
+   * Returns a placeholder for a state machine that has skipped some changes. It takes no
+   * checkpoints and stores nothing, so its meaningless value never reaches an engine or another
+   * member.
    */
   public static StateHash unknown() {
     return new StateHash(false);
   }
 
-  /** Restores the hash of an engine's newest commit. */
+  /** Restores the hash from an engine's latest commit. */
   public static StateHash restore(VersionReader reader) {
     StateHash hash = new StateHash(true);
     byte[] row = reader.tableGet(Table.META, ROW);
@@ -118,19 +128,19 @@ public final class StateHash {
     return hash;
   }
 
-  /** Returns whether a state has a hash, as each has to which an entry was applied. */
+  /** Returns whether a state has a stored hash, which it does once any entry has been applied. */
   public static boolean isStored(VersionReader reader) {
     return reader.tableGet(Table.META, ROW) != null;
   }
 
-  /** Returns the sums that a state has stored; null without a hash of this construction. */
+  /** Returns a state's stored sums, or null if it has no hash of the current version. */
   public static @Nullable Sums storedSums(VersionReader reader) {
     byte[] row = reader.tableGet(Table.META, ROW);
     boolean known = row != null && row.length >= HEAD_BYTES && row[0] == CONSTRUCTION;
     return known ? restore(reader).sums() : null;
   }
 
-  /** Computes the sums of a reader's newest state by a scan of all of it. */
+  /** Computes the sums of a reader's latest state with a full scan. */
   public static Sums content(VersionReader reader) {
     Digest digest = new Digest();
     long live = 0;
@@ -144,7 +154,10 @@ public final class StateHash {
     return new Sums(live, rowSum(reader));
   }
 
-  /** Computes {@link Sums#rows} by a scan of the tables that a machine keeps in memory. */
+  /**
+   * Computes {@link Sums#rows} by scanning the stored rows of the tables that the state machine
+   * keeps in memory.
+   */
   public static long rowSum(VersionReader reader) {
     Digest digest = new Digest();
     long rows = 0;
@@ -158,27 +171,26 @@ public final class StateHash {
     return rows;
   }
 
-  /** Returns what the version at a cursor adds to {@link Sums#live}. */
+  /** Returns the contribution of the cursor's current version to {@link Sums#live}. */
   public static long liveTerm(long keyDigest, VersionCursor at) {
     return versionDigest(
         keyDigest, at.modRevision(), at.modSub(), at.createRevision(), at.version(), at.leaseId());
   }
 
-  /** Returns what the row at a cursor adds to {@link Sums#rows}. */
+  /** Returns the contribution of the cursor's current row to {@link Sums#rows}. */
   public static long rowTerm(Digest digest, Table table, TableCursor at) {
     return isHashed(table, at.key()) ? rowDigest(digest, table, at.key(), at.value()) : 0;
   }
 
-  /** Returns the current sums. */
   public Sums sums() {
     return new Sums(live, rows);
   }
 
   /**
-   * Adds a put.
+   * Updates the hash for a put.
    *
-   * @param previous the version that it replaces, null for a new key
-   * @param written the new version with its payload
+   * @param previous the version being replaced, or null for a new key
+   * @param written the new version, including its payload
    */
   public void put(@Nullable Version previous, Version written) {
     long keyDigest = digest.of(written.key());
@@ -189,11 +201,11 @@ public final class StateHash {
     append(PUT);
     append(written.modRevision());
     append(written.modSub());
-    // The payload contains key, revisions, version, lease and value.
+    // The payload contains the key, revisions, version, lease and value.
     append(digest.of(Check.present(written.payload(), "a put without its payload (M15)")));
   }
 
-  /** Adds the delete of a live version. */
+  /** Updates the hash for the deletion of a live version. */
   public void delete(Version deleted, Revision at) {
     long keyDigest = digest.of(deleted.key());
     live -= versionDigest(keyDigest, deleted);
@@ -203,22 +215,22 @@ public final class StateHash {
     append(keyDigest);
   }
 
-  /** Adds a compaction. */
+  /** Updates the hash for a compaction. */
   public void compact(long revision) {
     append(COMPACT);
     append(revision);
   }
 
   /**
-   * Writes a row of a small table, and adds it to the hash. All small tables are written by this
-   * method.
+   * Writes a row to a small table, and updates the hash. All puts to small tables go through this
+   * method or its overload.
    */
   public void tablePut(WriteBatch batch, Table table, byte[] key, byte[] value) {
     tablePut(batch, table, key, batch.tableGet(table, key), value);
   }
 
   /**
-   * Writes a row whose present value the caller knows, which spares a read of the store.
+   * Writes a row whose current value the caller already knows, which saves reading the store.
    *
    * @param oldValue null if the row does not exist
    */
@@ -233,12 +245,15 @@ public final class StateHash {
     batch.tablePut(table, key, value);
   }
 
-  /** Deletes a row of a small table, if it exists. */
+  /** Deletes a row from a small table, if it exists, and updates the hash. */
   public void tableDelete(WriteBatch batch, Table table, byte[] key) {
     tableDelete(batch, table, key, batch.tableGet(table, key));
   }
 
-  /** Deletes a row whose present value the caller knows; null if the row does not exist. */
+  /**
+   * Deletes a row whose current value the caller already knows. {@code oldValue} is null if the row
+   * does not exist.
+   */
   public void tableDelete(WriteBatch batch, Table table, byte[] key, byte @Nullable [] oldValue) {
     subtractRow(table, key, oldValue);
     if (oldValue != null) {
@@ -257,8 +272,8 @@ public final class StateHash {
   }
 
   /**
-   * Replaces the sums by those of a store that was loaded as a whole. The chain goes on from the
-   * changes that were loaded, so members that load the same backup have the same hash.
+   * Recomputes the sums from a store that was bulk loaded. The chain continues from the loaded
+   * changes, so members that load the same backup have the same hash.
    */
   public void recount(VersionReader loaded) {
     Sums sums = content(loaded);
@@ -281,7 +296,7 @@ public final class StateHash {
     }
   }
 
-  /** Returns the checkpoints that are remembered, the oldest first. The list never changes. */
+  /** Returns the retained checkpoints as an immutable list, oldest first. */
   public List<Checkpoint> checkpoints() {
     return checkpoints;
   }
@@ -296,7 +311,7 @@ public final class StateHash {
     return checkpoints.subList(Math.max(0, checkpoints.size() - count), checkpoints.size());
   }
 
-  /** Writes the hash into a batch; must be the last write before the commit. */
+  /** Writes the hash to a batch. This must be the last write before the commit. */
   public void store(WriteBatch batch) {
     if (!known) {
       return;
@@ -314,7 +329,10 @@ public final class StateHash {
     writes = Digest.chain(writes, number);
   }
 
-  /** The row of the hash itself is not hashed, and LEASE_KEY rows follow from live keys. */
+  /**
+   * Excludes the row that stores the hash itself, and LEASE_KEY rows, which can be derived from the
+   * live keys.
+   */
   private static boolean isHashed(Table table, byte[] key) {
     return table != Table.LEASE_KEY && !(table == Table.META && Arrays.equals(key, ROW));
   }
@@ -360,14 +378,14 @@ public final class StateHash {
   }
 
   /**
-   * The hash of a member's state at an applied index.
+   * A member's state hash at an applied index.
    *
    * @param index a multiple of {@link StateHash#CHECKPOINT_ENTRIES}, or 0 for {@link #NONE}
-   * @param hash of the whole state right after that entry
+   * @param hash the hash of the whole state immediately after that entry
    */
   public record Checkpoint(long index, long hash) {
 
-    /** Stands for a checkpoint before the first one. */
+    /** The placeholder used until the first checkpoint is taken. */
     public static final Checkpoint NONE = new Checkpoint(0, 0);
   }
 }

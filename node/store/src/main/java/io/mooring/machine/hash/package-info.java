@@ -1,6 +1,7 @@
 /**
- * A hash of the whole replicated state, by which members detect that they differ. It is updated
- * with each change, on the apply thread. It never needs a scan of the store, except in tests.
+ * A hash of the whole replicated state, which members compare to detect divergence. The apply
+ * thread updates it incrementally with each change, so maintaining it never requires a scan of the
+ * store. Start with {@link io.mooring.machine.hash.StateHash}.
  *
  * <p>Internal: not a supported API.
  */

@@ -5,11 +5,11 @@ package io.mooring.machine.lease;
  *
  * @param id never 0
  * @param ttlSeconds the granted TTL, at least 1
- * @param remainingSeconds the remaining TTL at the last checkpoint; 0 if there was none since the
- *     grant or the last renewal, in which case the whole TTL counts
- * @param grantIndex the log index of the grant, which distinguishes leases that reuse an id
+ * @param remainingSeconds the remaining TTL at the last checkpoint, or 0 if there has been none
+ *     since the grant or the last renewal, in which case the full TTL applies
+ * @param grantIndex the log index of the grant, which distinguishes leases that reuse an ID
  * @param keysVersion increases whenever a key is attached. It is not stored, so it restarts at 0
- *     when the machine is restored, and can differ between members
+ *     when the state machine is restored, and can differ between members
  */
 public record Lease(
     long id, long ttlSeconds, long remainingSeconds, long grantIndex, long keysVersion) {
@@ -19,12 +19,12 @@ public record Lease(
     this(id, ttlSeconds, remainingSeconds, grantIndex, 0);
   }
 
-  /** Returns this lease with another remaining TTL. */
+  /** Returns a copy with a different remaining TTL. */
   public Lease withRemaining(long seconds) {
     return new Lease(id, ttlSeconds, seconds, grantIndex, keysVersion);
   }
 
-  /** Returns this lease after a key has been attached. */
+  /** Returns a copy with {@link #keysVersion} incremented. */
   public Lease withKeyAttached() {
     return new Lease(id, ttlSeconds, remainingSeconds, grantIndex, keysVersion + 1);
   }

@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the rows of the two lease tables. Ids are ordered as signed numbers, so their sign bit is
- * flipped:
+ * Encodes the rows of the two lease tables. The sign bit of each ID is flipped, so that IDs sort as
+ * signed numbers:
  *
  * <pre>
  * LEASE      | id, 8 |            ->  | granted TTL s, 8 | remaining TTL s, 8 | grant index, 8 |
@@ -27,12 +27,12 @@ public final class LeaseRows {
 
   private LeaseRows() {}
 
-  /** Returns the key of a lease's row, which is also its key in a {@link LeaseTable}. */
+  /** Returns the row key for a lease, which is also its key in a {@link LeaseTable}. */
   public static byte[] key(long leaseId) {
     return ByteBuffer.allocate(Long.BYTES).putLong(leaseId ^ Long.MIN_VALUE).array();
   }
 
-  /** Returns the value of a lease's row. */
+  /** Returns the row value for a lease. */
   public static byte[] value(Lease lease) {
     return ByteBuffer.allocate(VALUE_BYTES)
         .putLong(lease.ttlSeconds())
@@ -41,7 +41,7 @@ public final class LeaseRows {
         .array();
   }
 
-  /** Decodes the row of a lease. */
+  /** Decodes a lease row. */
   public static Lease lease(byte[] key, byte[] value) {
     Check.that(key.length == Long.BYTES, "lease row key size (L3)", key.length);
     Check.that(value.length == VALUE_BYTES, "lease row value size (L3)", value.length);
@@ -58,17 +58,17 @@ public final class LeaseRows {
         .array();
   }
 
-  /** Returns the user key in the key of an {@link #attachment}. */
+  /** Extracts the user key from an {@link #attachment} row key. */
   public static byte[] attachedKey(byte[] attachment) {
     return Arrays.copyOfRange(attachment, Long.BYTES, attachment.length);
   }
 
-  /** Returns the empty value of a row that attaches a user key. */
+  /** Returns the value of an {@link #attachment} row, which is empty. */
   public static byte[] nothing() {
     return NOTHING;
   }
 
-  /** Returns the lease id in the key of an {@link #attachment}. */
+  /** Extracts the lease ID from an {@link #attachment} row key. */
   public static long attachedLease(byte[] attachment) {
     return ByteBuffer.wrap(attachment).getLong() ^ Long.MIN_VALUE;
   }
@@ -78,7 +78,7 @@ public final class LeaseRows {
     return attachedKeys(reader, leaseId, NOTHING, Integer.MAX_VALUE);
   }
 
-  /** Returns at most {@code limit} of these keys, from a key on, inclusive. */
+  /** Returns up to {@code limit} keys attached to a lease, starting at {@code from}, inclusive. */
   public static List<byte[]> attachedKeys(
       VersionReader reader, long leaseId, byte[] from, int limit) {
     List<byte[]> keys = new ArrayList<>();
@@ -90,7 +90,10 @@ public final class LeaseRows {
     return keys;
   }
 
-  /** Tests the keys attached to a lease in key order, until one fails; keeps none of them. */
+  /**
+   * Returns whether all keys attached to a lease pass a test. Visits them in key order without
+   * collecting them, and stops at the first failure.
+   */
   public static boolean allAttached(VersionReader reader, long leaseId, Predicate<byte[]> test) {
     try (TableCursor rows = attachments(reader, leaseId, NOTHING, null)) {
       while (rows.next()) {
@@ -102,13 +105,19 @@ public final class LeaseRows {
     return true;
   }
 
-  /** Opens the attachments of a lease for a range of user keys; its end is null if it has none. */
+  /**
+   * Opens a cursor over a lease's attachment rows for a range of user keys. {@code to} is null if
+   * the range is unbounded.
+   */
   public static TableCursor attachments(
       VersionReader reader, long leaseId, byte[] from, byte @Nullable [] to) {
     return reader.tableScan(Table.LEASE_KEY, attachment(leaseId, from), end(leaseId, to));
   }
 
-  /** Returns where the attachments of a lease below a user key end; null is no end in both. */
+  /**
+   * Returns the exclusive end of a lease's attachment rows for keys below {@code userKey}. Null
+   * means unbounded, both as the argument and as the result.
+   */
   public static byte @Nullable [] end(long leaseId, byte @Nullable [] userKey) {
     if (userKey != null) {
       return attachment(leaseId, userKey);

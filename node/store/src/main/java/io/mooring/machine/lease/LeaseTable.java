@@ -11,12 +11,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All leases at one applied index. The table is a persistent tree: a grant among a million leases
- * copies one path of it, not all of it. Immutable; any thread.
+ * All leases at one applied index. The table is a persistent tree, so even with a million leases, a
+ * grant copies only one path. Immutable and thread-safe.
  */
 public final class LeaseTable {
 
-  /** A table without leases. */
   public static final LeaseTable EMPTY = new LeaseTable(PersistentTree.empty());
 
   private final PersistentTree<Lease> leases;
@@ -36,33 +35,33 @@ public final class LeaseTable {
     return new LeaseTable(editor.freeze());
   }
 
-  /** Returns the number of leases. */
   public long size() {
     return leases.size();
   }
 
-  /** Returns a lease, or null. */
+  /** Returns a lease, or null if it does not exist. */
   public @Nullable Lease get(long leaseId) {
     return leases.get(LeaseRows.key(leaseId));
   }
 
-  /** Returns whether a lease exists. */
   public boolean contains(long leaseId) {
     return get(leaseId) != null;
   }
 
-  /** Returns a cursor over all leases, in ascending order of their ids. */
+  /** Returns a cursor over all leases, in ascending ID order. */
   public TreeCursor<Lease> cursor() {
     return leases.cursor();
   }
 
-  /** Returns a cursor over the leases with negative ids, or over all others, in ascending order. */
+  /**
+   * Returns a cursor over the leases with either negative or non-negative IDs, in ascending order.
+   */
   public TreeCursor<Lease> cursor(boolean negative) {
     byte[] zero = LeaseRows.key(0);
     return negative ? leases.cursor(new byte[0], zero) : leases.cursor(zero, null);
   }
 
-  /** Returns the ids of all leases, ascending. */
+  /** Returns the IDs of all leases, in ascending order. */
   public List<Long> ids() {
     LongArrayList ids = new LongArrayList(Math.toIntExact(size()));
     for (TreeCursor<Lease> cursor = cursor(); cursor.next(); ) {
@@ -71,14 +70,14 @@ public final class LeaseTable {
     return ids;
   }
 
-  /** Begins to change a copy of this table. */
+  /** Returns an editor for a copy of this table. */
   public Editor edit() {
     return new Editor(leases.edit());
   }
 
   /**
-   * A table that one thread is changing. Many changes in a row cost little more than one, because
-   * only {@link #freeze} makes the next change copy a path of the tree.
+   * A mutable table for use by one thread. A series of changes costs little more than a single one,
+   * because a tree path is copied only on the first change after {@link #freeze}.
    */
   public static final class Editor {
 
@@ -88,7 +87,7 @@ public final class LeaseTable {
       this.leases = leases;
     }
 
-    /** Returns a lease, or null. */
+    /** Returns a lease, or null if it does not exist. */
     public @Nullable Lease get(long leaseId) {
       return leases.get(LeaseRows.key(leaseId));
     }
@@ -103,7 +102,7 @@ public final class LeaseTable {
       return leases.remove(LeaseRows.key(leaseId));
     }
 
-    /** Returns the current content as a table. */
+    /** Returns the current content as an immutable table. */
     public LeaseTable freeze() {
       return new LeaseTable(leases.freeze());
     }

@@ -1,7 +1,8 @@
 /**
- * Leases as replicated state: which leases exist, their TTLs, and which keys are attached to them.
- * The tables are immutable: the apply thread creates new ones, any thread may read them. Deadlines
- * are never stored here; the package {@code lease} keeps them.
+ * Leases as replicated state: which leases exist, their TTLs, and the keys attached to them. Start
+ * with {@link io.mooring.machine.lease.LeaseTable}. The tables are immutable: the apply thread
+ * creates new ones, and any thread may read them. Deadlines are not stored here, but tracked by the
+ * {@code io.mooring.lease} package.
  *
  * <p>Internal: not a supported API.
  */

@@ -11,37 +11,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a command's reply that are still to be read. The command itself is done. Its reply
- * only lacks ranges and previous values that were too large for the apply thread, or that belong to
- * a read-only transaction.
+ * The parts of a command's response that remain to be read. The command itself has finished. Its
+ * response is missing only the ranges and previous values that were too large to read on the apply
+ * thread, or that belong to a read-only transaction.
  *
  * <p>Each part is read from an engine snapshot, at the revision before the command. Some operations
- * of a transaction must also see the earlier operations of the same transaction. For these, the
- * earlier changes are laid over the snapshot: puts with their versions, which are no larger than
- * the request, and deletes as the ranges that they named. Later writes therefore do not matter, as
- * long as a pin keeps {@link #lowestRevision} readable.
+ * in a transaction must also see that transaction's earlier changes, which are therefore overlaid
+ * on the snapshot. Puts are recorded as their versions, which are no larger than the request, and
+ * deletes as the requested ranges. Later writes cannot affect the result, as long as a pin keeps
+ * {@link #lowestRevision} readable.
  *
- * <p>Immutable once built; any thread.
+ * <p>Immutable once built, and then thread-safe.
  */
 public final class DeferredReads {
 
-  /** The part of a reply that is missing. */
+  /** The missing part of a response. */
   public enum Kind {
     /** A {@code RangeResponse}. */
     RANGE,
     /** The {@code prev_kv} of a {@code PutResponse}. */
     PUT,
-    /** The {@code prev_kvs} of a {@code DeleteRangeResponse}, and their number. */
+    /** The {@code prev_kvs} of a {@code DeleteRangeResponse}, and their count. */
     DELETE
   }
 
   /**
-   * An operation whose reply is still to be read.
+   * An operation whose response remains to be read.
    *
-   * @param query the key-values of the reply
-   * @param revision as requested; 0 or below for the state that the operation saw
-   * @param changesBefore number of changes of the transaction that the operation sees
-   * @param headerRevision revision for the header of the reply
+   * @param query selects the response's key-values
+   * @param revision the requested revision; 0 or less means the state that the operation saw
+   * @param changesBefore the number of the transaction's changes that are visible to the operation
+   * @param headerRevision the revision for the response header
    */
   public record Item(
       Kind kind, RangeQuery query, long revision, int changesBefore, long headerRevision) {}
@@ -55,7 +55,7 @@ public final class DeferredReads {
   private @Nullable TxnResponse txn;
 
   /**
-   * Begins without any reads.
+   * Creates an instance with no reads.
    *
    * @param base the main revision before the command
    */
@@ -63,7 +63,7 @@ public final class DeferredReads {
     this.base = base;
   }
 
-  /** Returns the read of the deleted key-values for a delete outside transactions. */
+  /** Returns the deferred read of the deleted key-values, for a delete outside a transaction. */
   public static DeferredReads ofDelete(DeleteRangeRequest request, long base) {
     DeferredReads reads = new DeferredReads(base);
     RangeQuery deletedKeys = RangeQuery.all(request.getKey(), request.getRangeEnd());
@@ -71,23 +71,23 @@ public final class DeferredReads {
     return reads;
   }
 
-  /** Adds a change that later operations of the command see. */
+  /** Records a change that is visible to the command's later operations. */
   void changed(KeyRange keys, @Nullable Version put) {
     changes.add(new Change(keys, put));
   }
 
-  /** Returns the number of changes so far. */
   int changeCount() {
     return changes.size();
   }
 
-  /** Adds an operation whose reply is still to be read. */
+  /** Adds an operation whose response remains to be read. */
   void add(Item item) {
     items.add(item);
   }
 
   /**
-   * Sets the reply of the transaction. A response without a variant in it stands for the next item.
+   * Sets the transaction's response. Each empty {@code ResponseOp} in it is a placeholder for the
+   * next item.
    */
   void setTxn(TxnResponse response) {
     txn = response;
@@ -97,20 +97,21 @@ public final class DeferredReads {
     return items.isEmpty();
   }
 
-  /** Returns what is still to be read, in the order of the operations. */
+  /** Returns the pending reads, in operation order. */
   public List<Item> items() {
     return items;
   }
 
   /**
-   * Returns the transaction's reply without its header, or null for a delete outside transactions.
-   * Each response without a variant, in depth-first order, stands for the next item.
+   * Returns the transaction's response without its header, or null for a delete outside a
+   * transaction. In depth-first order, each empty {@code ResponseOp} is a placeholder for the next
+   * item.
    */
   public @Nullable TxnResponse txn() {
     return txn;
   }
 
-  /** Returns the lowest main revision that is read. */
+  /** Returns the lowest main revision that the reads need. */
   public long lowestRevision() {
     long lowest = base;
     for (Item item : items) {
@@ -119,7 +120,7 @@ public final class DeferredReads {
     return lowest;
   }
 
-  /** Begins the query of an item. Close it before the snapshot. */
+  /** Opens a scan for an item. It must be closed before the snapshot. */
   public RangeScan scan(Item item, Snapshot snapshot, RangeSink sink) {
     if (item.revision() > 0) {
       return new RangeScan(item.query(), snapshot, item.revision(), sink);

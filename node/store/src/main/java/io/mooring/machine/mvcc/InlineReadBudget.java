@@ -1,20 +1,20 @@
 package io.mooring.machine.mvcc;
 
 /**
- * Limits how much of its own reply a command may read while it is applied. Reads for the reply,
- * such as ranges of a transaction and previous values, change nothing in the state, and all other
- * commands wait for the apply thread meanwhile. So only small replies are read there, and only if a
- * caller waits for them. The rest becomes {@link DeferredReads}, which a reader thread completes.
+ * Limits how much of its own response a command may read while it is being applied. Such reads,
+ * like a transaction's ranges and previous values, do not change the state, yet all other commands
+ * have to wait for them. The apply thread therefore reads only small responses, and only if a
+ * caller is waiting. The rest becomes {@link DeferredReads}, which a reader thread completes.
  *
- * <p>Created for each command, and confined to the apply thread. It never influences what is
- * written or refused.
+ * <p>Created per command, and confined to the apply thread. It never affects what is written or
+ * rejected.
  */
 public final class InlineReadBudget {
 
-  /** Maximum number of keys to scan for the reply of one command; takes about 0.2 ms. */
+  /** The maximum number of keys to scan for one command's response, which takes about 0.2 ms. */
   public static final int MAX_KEYS = 1_000;
 
-  /** Bytes after which no further key-value is read for the reply. */
+  /** No more key-values are read for a response once it reaches this size. */
   public static final long MAX_BYTES = 256 << 10;
 
   private final boolean wanted;
@@ -31,46 +31,53 @@ public final class InlineReadBudget {
     bytesLeft = bytes;
   }
 
-  /** Returns the budget of a command on a member: {@link #small} or {@link #unwanted}. */
+  /**
+   * Returns {@link #small} if a caller on this member is waiting for the response, and otherwise
+   * {@link #unwanted}.
+   */
   public static InlineReadBudget of(boolean hasCaller) {
     return hasCaller ? small() : unwanted();
   }
 
   /**
-   * Returns the budget of a command without a caller: nothing is read, and the reply is unusable.
+   * Returns the budget for a command with no waiting caller. Nothing is read, so the response is
+   * unusable.
    */
   public static InlineReadBudget unwanted() {
     return new InlineReadBudget(false, true, 0, 0);
   }
 
-  /** Returns the normal budget of a command whose caller waits. */
+  /** Returns the default budget for a command whose caller is waiting. */
   public static InlineReadBudget small() {
     return of(MAX_KEYS, MAX_BYTES);
   }
 
-  /** Returns a budget of some keys and bytes, which may be 0, for a command whose caller waits. */
+  /**
+   * Returns a budget with the given limits, which may be 0, for a command whose caller is waiting.
+   */
   public static InlineReadBudget of(int keys, long bytes) {
     return new InlineReadBudget(true, true, keys, bytes);
   }
 
-  /** Returns a budget without limits, for tests and for the comparison of members. */
+  /** Returns an unlimited budget, as used by tests and by the simulator's reference store. */
   public static InlineReadBudget unlimited() {
     return new InlineReadBudget(true, false, Integer.MAX_VALUE, Long.MAX_VALUE);
   }
 
-  /**
-   * Returns the budget of a command that returns at most one value, which is always read at once.
-   */
+  /** Returns the budget for a command that returns at most one value, which is never deferred. */
   public InlineReadBudget forOneValue() {
     return wanted && !available() ? unlimited() : this;
   }
 
-  /** Returns the bytes of the key-values that were read for the reply; 0 without limits. */
+  /**
+   * Returns the size of the key-values read for the response so far; always 0 for an unlimited
+   * budget.
+   */
   public long spentBytes() {
     return bytes - bytesLeft;
   }
 
-  /** Returns whether a caller waits for the reply. */
+  /** Returns whether a caller is waiting for the response. */
   boolean wanted() {
     return wanted;
   }
@@ -80,7 +87,7 @@ public final class InlineReadBudget {
     return keysLeft > 0 && bytesLeft > 0;
   }
 
-  /** Spends budget for one key-value. */
+  /** Charges one key-value to the budget. */
   void take(long keyValueBytes) {
     if (bounded) {
       keysLeft--;
@@ -89,15 +96,16 @@ public final class InlineReadBudget {
   }
 
   /**
-   * Runs a scan that has not begun. It never counts the keys beyond a limit, because even a small
-   * result may need a long count.
+   * Runs a new scan within the budget. A bounded budget never counts the keys beyond a range's
+   * limit, because that can be slow even if the result is small.
    *
-   * @return whether the budget was sufficient; if not, discard what the scan has delivered
+   * @return whether the budget was sufficient. If not, the caller must discard what the scan has
+   *     delivered
    */
   boolean run(RangeScan scan) {
     if (!bounded) {
       while (!scan.advance(Integer.MAX_VALUE, Long.MAX_VALUE)) {
-        // The count is a slice of its own.
+        // Counting takes a separate slice.
       }
       return true;
     }

@@ -6,26 +6,26 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A range of keys, normalised from etcd's {@code key} and {@code range_end}. Without {@code
- * range_end} it is one key; a {@code range_end} of one zero byte means no end; any other is an
- * exclusive end. If the end is not above the start the range is empty, which is no error.
+ * A key range, normalized from etcd's {@code key} and {@code range_end}. An empty {@code range_end}
+ * selects a single key, a single zero byte means no upper bound, and anything else is an exclusive
+ * end. If the end is not above the start, the range is empty, which is not an error.
  *
- * @param from first key, inclusive; frozen
- * @param to end, exclusive, null for none; frozen; unused for a single key
- * @param point whether the range is exactly the key {@code from}
+ * @param from the first key, inclusive; must not be modified
+ * @param to the exclusive end, or null if unbounded; unused for a single key; must not be modified
+ * @param point whether the range is just the key {@code from}
  */
-@SuppressWarnings("ArrayRecordComponent") // frozen, and identity is never compared
+@SuppressWarnings("ArrayRecordComponent") // the arrays are never modified or compared
 public record KeyRange(byte[] from, byte @Nullable [] to, boolean point) {
 
-  /** A range without keys. */
+  /** An empty range. */
   static final KeyRange NOTHING = new KeyRange(new byte[] {0}, new byte[] {0}, false);
 
-  /** Returns the range of a request's two fields. */
+  /** Returns the range for a request's {@code key} and {@code range_end}. */
   public static KeyRange of(ByteString key, ByteString rangeEnd) {
     return of(key.toByteArray(), rangeEnd);
   }
 
-  /** Returns the range of all keys that begin with a prefix; of all keys for an empty one. */
+  /** Returns the range of all keys with a prefix. An empty prefix selects all keys. */
   public static KeyRange ofPrefix(ByteString prefix) {
     byte[] from = prefix.toByteArray();
     for (int i = from.length - 1; i >= 0; i--) {
@@ -38,7 +38,10 @@ public record KeyRange(byte[] from, byte @Nullable [] to, boolean point) {
     return new KeyRange(from.length == 0 ? new byte[1] : from, null, false);
   }
 
-  /** Returns the range of a request's two fields; the array is frozen from now on. */
+  /**
+   * Returns the range for a request's {@code key} and {@code range_end}. The array must not be
+   * modified afterward.
+   */
   static KeyRange of(byte[] key, ByteString rangeEnd) {
     if (rangeEnd.isEmpty()) {
       return new KeyRange(key, null, true);
@@ -47,13 +50,11 @@ public record KeyRange(byte[] from, byte @Nullable [] to, boolean point) {
     return new KeyRange(key, open ? null : rangeEnd.toByteArray(), false);
   }
 
-  /** Returns whether the range is empty. */
   public boolean isEmpty() {
     byte[] end = to;
     return !point && end != null && Arrays.compareUnsigned(from, end) >= 0;
   }
 
-  /** Returns whether the range contains a key. */
   public boolean contains(byte[] key) {
     if (point) {
       return Arrays.equals(from, key);
@@ -63,12 +64,12 @@ public record KeyRange(byte[] from, byte @Nullable [] to, boolean point) {
         && (end == null || Arrays.compareUnsigned(key, end) < 0);
   }
 
-  /** Returns whether two ranges that are not empty have a key in common. */
+  /** Returns whether two non-empty ranges have a key in common. */
   public boolean overlaps(KeyRange other) {
     return contains(other.from) || other.contains(from);
   }
 
-  /** Returns the smallest range that contains two ranges that are not empty. */
+  /** Returns the smallest range that contains both non-empty ranges. */
   KeyRange span(KeyRange other) {
     return new KeyRange(
         Arrays.compareUnsigned(from, other.from) <= 0 ? from : other.from,
@@ -80,7 +81,7 @@ public record KeyRange(byte[] from, byte @Nullable [] to, boolean point) {
     return point ? successor(from) : to;
   }
 
-  /** Compares the ends of two ranges; null is no end, and the highest. */
+  /** Compares two range ends. Null means unbounded, and sorts last. */
   public static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
     if (a == null || b == null) {
       return a == b ? 0 : a == null ? 1 : -1;
@@ -88,7 +89,7 @@ public record KeyRange(byte[] from, byte @Nullable [] to, boolean point) {
     return Arrays.compareUnsigned(a, b);
   }
 
-  /** Returns the part of this range after one of its keys. */
+  /** Returns the part of this range that follows {@code key}, which must be in the range. */
   KeyRange after(byte[] key) {
     Check.that(!point, "a single key has no next key");
     return new KeyRange(successor(key), to, false);

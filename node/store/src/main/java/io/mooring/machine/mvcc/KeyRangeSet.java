@@ -9,15 +9,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The union of some key ranges, held as disjoint ranges in ascending order. Ranges that touch are
- * one: {@code [a, b)} and {@code [b, c)} cover {@code [a, c)}. Immutable; any thread.
+ * A union of key ranges, stored as disjoint ranges in ascending order. Adjacent ranges are merged,
+ * so {@code [a, b)} and {@code [b, c)} become {@code [a, c)}. Immutable and thread-safe.
  */
 public final class KeyRangeSet {
 
   /** Starts of the disjoint ranges, ascending. */
   private final ByteBuffer[] froms;
 
-  /** Ends of the disjoint ranges, exclusive; null for a range without an end. */
+  /** Exclusive ends of the disjoint ranges; null for an unbounded range. */
   private final @Nullable ByteBuffer[] tos;
 
   private final List<KeyRange> ranges;
@@ -28,7 +28,7 @@ public final class KeyRangeSet {
     this.tos = tos;
   }
 
-  /** Returns the union of ranges, none of which is empty. Takes O(n log n). */
+  /** Returns the union of non-empty ranges, in O(n log n) time. */
   public static KeyRangeSet of(Collection<KeyRange> ranges) {
     List<KeyRange> disjoint = disjoint(ranges);
     ByteBuffer[] froms = new ByteBuffer[disjoint.size()];
@@ -41,7 +41,7 @@ public final class KeyRangeSet {
     return new KeyRangeSet(disjoint, froms, tos);
   }
 
-  /** Returns the same union as ascending ranges that do not touch, none of them a single key. */
+  /** Returns the union as sorted, non-adjacent ranges. Single keys are converted to intervals. */
   public static List<KeyRange> disjoint(Collection<KeyRange> ranges) {
     List<KeyRange> sorted = new ArrayList<>(ranges);
     sorted.sort((a, b) -> Arrays.compareUnsigned(a.from(), b.from()));
@@ -69,12 +69,12 @@ public final class KeyRangeSet {
     return end == null || Arrays.compareUnsigned(end, high.from()) >= 0;
   }
 
-  /** Returns the union as {@link #disjoint} does. */
+  /** Returns the union in the same form as {@link #disjoint}. */
   public List<KeyRange> ranges() {
     return List.copyOf(ranges);
   }
 
-  /** Returns whether a range contains the key. The buffer's position does not change. */
+  /** Returns whether the union contains a key. Does not change the buffer's position. */
   public boolean contains(ByteBuffer key) {
     return find(key) >= 0;
   }

@@ -12,15 +12,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes the payload of a version: one complete {@code mvccpb.KeyValue}, with fields in ascending
- * order and without zero fields, exactly as a protobuf library writes it:
+ * Encodes a version's payload, which is one complete {@code mvccpb.KeyValue}. Fields are in
+ * ascending order and zero fields are omitted, exactly as a protobuf library would write them:
  *
  * <pre>
  * | 0a, length, key | 10 create | 18 mod | 20 version | 2a, length, value | 30 lease |
  * </pre>
  *
- * <p>The payload is encoded once, into an array of the exact size. Replies and events then copy
- * these bytes and encode nothing.
+ * <p>The payload is encoded once, into an exactly sized array. Responses and events then copy these
+ * bytes instead of encoding them again.
  */
 public final class KeyValueCodec {
 
@@ -31,12 +31,12 @@ public final class KeyValueCodec {
   private static final int VALUE = 0x2a;
   private static final int LEASE = 0x30;
 
-  /** Position of the value in a payload whose value is empty. */
+  /** Returned by {@link #valueField} if the payload's value is empty. */
   static final int NO_VALUE = -1;
 
   private KeyValueCodec() {}
 
-  /** Encodes a version. The result may be frozen; the arguments are copied. */
+  /** Encodes a version into a new array, which shares nothing with the arguments. */
   public static byte[] encode(
       byte[] key, long create, long mod, long version, ByteString value, long leaseId) {
     int valueSize = value.size();
@@ -60,7 +60,7 @@ public final class KeyValueCodec {
     return encode(key, create, mod, version, ByteString.EMPTY, leaseId);
   }
 
-  /** Decodes a payload. The message shares the frozen array. */
+  /** Decodes a payload. The message aliases the array, which must not be modified. */
   public static KeyValue parse(byte[] payload) {
     CodedInputStream in = UnsafeByteOperations.unsafeWrap(payload).newCodedInput();
     in.enableAliasing(true);
@@ -71,12 +71,12 @@ public final class KeyValueCodec {
     }
   }
 
-  /** Decodes a borrowed payload, which is copied. */
+  /** Copies and decodes a borrowed payload. */
   public static KeyValue parse(ByteBuffer payload) {
     return parse(Buffers.toArray(payload));
   }
 
-  /** Returns the value inside a payload; it shares the frozen array. */
+  /** Returns the value in a payload. It aliases the array, which must not be modified. */
   public static ByteString value(byte[] payload) {
     int at = valueField(payload);
     if (at == NO_VALUE) {
@@ -86,7 +86,7 @@ public final class KeyValueCodec {
     return UnsafeByteOperations.unsafeWrap(payload, at + varintSize(size), size);
   }
 
-  /** Returns the position of the value's length inside a payload, or {@link #NO_VALUE}. */
+  /** Returns the offset of the value's length prefix in a payload, or {@link #NO_VALUE}. */
   static int valueField(byte[] payload) {
     Check.that(payload.length > 0 && payload[0] == KEY, "payload is not a key-value");
     int keySize = (int) readVarint(payload, 1);
@@ -102,7 +102,6 @@ public final class KeyValueCodec {
     return NO_VALUE;
   }
 
-  /** Reads a varint at a position. */
   static long readVarint(byte[] from, int at) {
     long result = 0;
     int shift = 0;

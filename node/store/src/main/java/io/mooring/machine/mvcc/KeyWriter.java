@@ -24,18 +24,19 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the changes of one main revision: versions, tombstones, and the rows that attach keys to
- * leases, always together. All checks that can refuse a command come before.
+ * Writes the changes of one main revision, keeping versions, tombstones and lease attachment rows
+ * consistent with each other. Every check that can reject the command must run before the first
+ * write.
  *
- * <p>Created for each command, on the apply thread. The first change takes the next revision; a
- * writer without changes takes none.
+ * <p>Created per command, on the apply thread. The first change allocates the next revision, so a
+ * writer that changes nothing uses no revision.
  */
 public final class KeyWriter {
 
   /** Maximum number of keys that a delete holds in memory at a time. */
   private static final int PAGE_KEYS = 1_000;
 
-  /** Bytes after which a page of deleted keys ends. */
+  /** A page of keys to delete ends once it reaches this size. */
   private static final long PAGE_BYTES = 1 << 20;
 
   private final WriteBatch batch;
@@ -48,17 +49,18 @@ public final class KeyWriter {
   private int nextSub;
 
   /**
-   * Counts the keys of the last operation, if that wrote a range tombstone. They have taken one sub
-   * revision so far; the true number is only needed if another change follows.
+   * Counts the keys deleted by the last operation, if it wrote a range tombstone. So far those keys
+   * have used only one sub revision, because the real count is needed only if another change
+   * follows.
    */
   private @Nullable LongSupplier hiddenKeys;
 
   /**
-   * Begins a revision.
+   * Creates the writer for one revision.
    *
-   * @param baseRevision the current main revision; changes get the next one
-   * @param hash receives every change
-   * @param onAttached receives the id of each lease that gets a key
+   * @param baseRevision the current main revision. Changes are written at the next one
+   * @param hash updated with every change
+   * @param onAttached called with the lease ID whenever a key is attached to a lease
    */
   public KeyWriter(
       WriteBatch batch,
@@ -73,12 +75,14 @@ public final class KeyWriter {
     this.sink = sink;
   }
 
-  /** Records changes in the deferred reads of a transaction, or nowhere if null, the default. */
+  /**
+   * Makes the writer record its changes in a transaction's deferred reads. Null, the default,
+   * disables recording.
+   */
   void recordChangesIn(@Nullable DeferredReads reads) {
     deferred = reads;
   }
 
-  /** Returns whether anything was changed. */
   public boolean changed() {
     return nextSub > 0;
   }
@@ -88,16 +92,16 @@ public final class KeyWriter {
     return changed() ? baseRevision + 1 : baseRevision;
   }
 
-  /** Returns the keys that existed without a lease, and have been put with one. */
+  /** Returns the existing keys that had no lease until this writer attached one. */
   public List<ByteString> newlyLeased() {
     return newlyLeased == null ? List.of() : newlyLeased;
   }
 
   /**
-   * Checks a valid put against the state, before the first write of its command. Like etcd it looks
-   * for the lease first, then for the key.
+   * Checks a validated put against the current state, before its command writes anything. Like
+   * etcd, it checks the lease before the key.
    *
-   * @return why the put cannot be carried out, or null
+   * @return the reason for rejecting the put, or null
    */
   public static @Nullable WireError checkPut(
       PutRequest request, VersionReader newest, LongPredicate leaseExists) {
@@ -113,8 +117,8 @@ public final class KeyWriter {
   /**
    * Executes a put that has passed {@link #checkPut}.
    *
-   * @param budget limits reading the previous value; the rest of the reply needs no reads
-   * @return the reply without its header; null if the previous value is still to be read
+   * @param budget limits reading the previous value. The rest of the response needs no reads
+   * @return the response without its header, or null if the previous value remains to be read
    */
   public @Nullable PutResponse put(PutRequest request, InlineReadBudget budget) {
     byte[] key = request.getKey().toByteArray();
@@ -123,8 +127,8 @@ public final class KeyWriter {
     boolean keepsOld = request.getIgnoreValue() || request.getIgnoreLease();
     boolean withPayload = prevKvNow || request.getIgnoreValue() || sink.wantsPrevious();
     Version previous = batch.latest(key, withPayload);
-    // An earlier operation of this transaction may have deleted the key since the checks. Then the
-    // value or lease to keep is the one that the checks saw.
+    // An earlier operation in this transaction may have deleted the key since it was checked. In
+    // that case, keep the value or lease that the check saw.
     Version old = keepsOld && previous == null ? batch.get(key, baseRevision, true) : previous;
     ByteString value = request.getValue();
     if (request.getIgnoreValue()) {
@@ -153,12 +157,12 @@ public final class KeyWriter {
   }
 
   /**
-   * Executes a delete. However large the range is, only one page of the deleted keys is in memory
-   * at a time.
+   * Executes a delete. No matter how large the range is, only one page of keys is in memory at a
+   * time.
    *
-   * @param budget limits reading the previous values; the rest of the reply needs no reads
-   * @return the reply without its header; null if the previous values are still to be read. It is
-   *     empty if a {@link RangeTombstoneEngine} has hidden the keys
+   * @param budget limits reading the previous values. The rest of the response needs no reads
+   * @return the response without its header, or null if the previous values remain to be read. The
+   *     response is empty if a {@link RangeTombstoneEngine} has hidden the keys
    */
   public @Nullable DeleteRangeResponse deleteRange(
       DeleteRangeRequest request, InlineReadBudget budget) {
@@ -201,8 +205,8 @@ public final class KeyWriter {
   /**
    * Deletes the keys of a lease that is being revoked, in key order.
    *
-   * @param first its first keys
-   * @param more whether it may have further ones
+   * @param first the lease's first keys, which the caller has already read
+   * @param more whether the lease may have additional keys
    */
   public void deleteAttached(long leaseId, List<byte[]> first, boolean more) {
     if (batch instanceof RangeTombstoneEngine.Batch preview
@@ -222,7 +226,7 @@ public final class KeyWriter {
     }
   }
 
-  /** Writes a range tombstone, if there is a target; returns whether there is. */
+  /** Writes a range tombstone unless {@code target} is null, and returns whether it did. */
   private boolean hide(RangeTombstoneEngine.Batch preview, @Nullable DeleteTarget target) {
     if (target != null) {
       hiddenKeys = preview.hide(nextRevision(), target);
@@ -268,8 +272,8 @@ public final class KeyWriter {
   }
 
   /**
-   * Returns the previous payload for events, which is that of the revision before, not that of an
-   * earlier operation of this revision.
+   * Returns the previous payload for watch events. It comes from the previous revision, never from
+   * an earlier operation in this revision.
    */
   private byte @Nullable [] previousPayload(Version latest) {
     if (!sink.wantsPrevious()) {
@@ -282,7 +286,7 @@ public final class KeyWriter {
     return before == null ? null : payload(before);
   }
 
-  /** Keeps the LEASE_KEY rows equal to the lease of the newest version (L1). */
+  /** Keeps the LEASE_KEY rows consistent with the lease of the key's latest version (L1). */
   private void attach(byte[] key, long oldLease, long newLease) {
     if (oldLease == newLease) {
       return;
@@ -297,9 +301,9 @@ public final class KeyWriter {
   }
 
   /**
-   * Reads a page of keys before any of them is deleted, since no cursor may be open during a write.
+   * Reads a page of keys before deleting any of them, because no cursor may be open during a write.
    *
-   * @return whether there may be more keys after the page
+   * @return whether more keys may follow the page
    */
   private boolean readPage(KeyRange keys, boolean withPayload, List<Version> page) {
     boolean payloads = withPayload || sink.wantsPrevious();

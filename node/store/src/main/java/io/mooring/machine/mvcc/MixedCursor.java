@@ -8,22 +8,29 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor that is positioned either at the version of an engine's cursor or at a version on the
- * heap. A tombstone is version 0 of its key. Subclasses decide the order. One thread at a time.
+ * A cursor whose current version comes either from an engine cursor or from the heap. A tombstone
+ * is represented as version 0 of its key. Subclasses define the order. Only one thread may use it
+ * at a time.
  */
 abstract class MixedCursor implements ChangeCursor {
 
   private @Nullable VersionCursor stored;
   private @Nullable Version onHeap;
 
-  /** Moves to the current version of an engine's cursor. Always returns true, for {@link #next}. */
+  /**
+   * Positions this cursor at an engine cursor's current version. Always returns true, so that
+   * {@link #next} can return the result.
+   */
   final boolean show(VersionCursor cursor) {
     stored = cursor;
     onHeap = null;
     return true;
   }
 
-  /** Moves to a version with its payload. Always returns true, for {@link #next}. */
+  /**
+   * Positions this cursor at a heap version, which must include its payload. Always returns true,
+   * so that {@link #next} can return the result.
+   */
   final boolean show(Version version) {
     onHeap = version;
     return true;

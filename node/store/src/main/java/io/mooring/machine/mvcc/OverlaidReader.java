@@ -18,21 +18,25 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one revision with some later changes laid over it. This is the state that an operation in
- * the middle of a transaction sees. Confined to the reading thread; it does not close the reader.
+ * Reads one revision with later changes overlaid on it, which is the state that an operation in the
+ * middle of a transaction sees. Confined to the reading thread. Does not close the underlying
+ * reader.
  */
 final class OverlaidReader implements VersionReader {
 
   private final VersionReader reader;
   private final long revision;
 
-  /** Keys that the changes put and did not delete afterwards. */
+  /** The keys that were put and not subsequently deleted. */
   private final TreeMap<byte[], Version> puts = new TreeMap<>(Arrays::compareUnsigned);
 
-  /** Disjoint deleted ranges, by first key, with an exclusive end; the last may have no end. */
+  /**
+   * The deleted ranges, keyed by their first key. They are disjoint and have exclusive ends, and
+   * the last may be unbounded.
+   */
   private final TreeMap<byte[], KeyRange> deleted = new TreeMap<>(Arrays::compareUnsigned);
 
-  /** Lays changes over a revision of a reader, in their order. */
+  /** Overlays the changes, in order, on a reader's revision. */
   OverlaidReader(VersionReader reader, long revision, List<DeferredReads.Change> changes) {
     this.reader = reader;
     this.revision = revision;
@@ -50,7 +54,7 @@ final class OverlaidReader implements VersionReader {
     byte[] from = keys.from();
     byte[] to = keys.point() ? KeyRange.successor(from) : keys.to();
     (to == null ? puts.tailMap(from, true) : puts.subMap(from, true, to, false)).clear();
-    // Merges all ranges that this one touches.
+    // Merge with all overlapping or adjacent ranges.
     Map.Entry<byte[], KeyRange> before = deleted.floorEntry(from);
     if (before != null && reaches(before.getValue().to(), from)) {
       from = before.getKey();
@@ -122,7 +126,7 @@ final class OverlaidReader implements VersionReader {
     throw new IllegalStateException("a reply never reads tables");
   }
 
-  /** A cursor over the puts and the stored versions that are not hidden, in key order. */
+  /** Merges the overlaid puts with the stored versions that are not hidden, in key order. */
   private final class Merge extends MixedCursor {
     private final VersionCursor stored;
     private final Iterator<Version> changed;
