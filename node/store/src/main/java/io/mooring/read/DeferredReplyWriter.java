@@ -15,20 +15,21 @@ import io.mooring.machine.mvcc.RangeScan;
 import java.util.Iterator;
 
 /**
- * Encodes the reply to a transaction or a delete whose key-values were not read when the command
- * was applied ({@link DeferredReads}). Reading them here keeps large replies off the apply thread.
+ * Encodes the response to a transaction or delete whose key-values were not read when the command
+ * was applied ({@link DeferredReads}). Reading them here keeps large responses off the apply
+ * thread.
  *
- * <p>The reply extends its share of the budget every {@link #SLICE_BYTES}, so a transaction of many
- * large ranges is limited in the same way as many clients with one range each.
+ * <p>The response extends its memory reservation every {@link #SLICE_BYTES}, so one transaction
+ * with many large ranges is limited in the same way as many clients with one range each.
  *
- * <p>Runs on a reader thread, which may wait for a disk.
+ * <p>Runs on a reader thread, which may wait for the disk.
  */
 final class DeferredReplyWriter {
 
-  /** Bytes encoded between two extensions of the share. */
+  /** The number of bytes encoded between extensions of the reservation. */
   private static final int SLICE_BYTES = 256 << 10;
 
-  /** First chunk of the small buffers that hold one operation's response. */
+  /** The initial chunk size of the small buffers that hold one operation's response. */
   private static final int OP_BYTES = 64;
 
   private final ReplyBuffer reply;
@@ -36,13 +37,15 @@ final class DeferredReplyWriter {
   private final Snapshot snapshot;
   private final Iterator<DeferredReads.Item> items;
 
-  /** Bytes of key-values in the whole reply so far; most are still in nested buffers. */
+  /**
+   * The size of all key-values in the response so far, most of which are still in nested buffers.
+   */
   private long keyValueBytes;
 
-  /** Key-values of the response that is being encoded. */
+  /** The number of key-values in the operation response that is being encoded. */
   private int keyValueCount;
 
-  /** Unwinds the nested responses when the budget is used up. */
+  /** Unwinds the encoding of nested responses when the budget is exhausted. */
   private static final class BudgetExceededException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -61,8 +64,9 @@ final class DeferredReplyWriter {
   /**
    * Appends everything that follows the header.
    *
-   * @param reply has its header; stays with the caller, who closes it even if this throws
-   * @return false when the budget did not suffice
+   * @param reply already contains the header. The caller keeps ownership, and must close it even if
+   *     this method throws
+   * @return false if the budget was insufficient
    */
   static boolean write(ReplyBuffer reply, DeferredReads reads, Snapshot snapshot) {
     DeferredReplyWriter writer = new DeferredReplyWriter(reply, reads, snapshot);
@@ -120,8 +124,8 @@ final class DeferredReplyWriter {
   }
 
   /**
-   * Copies a small buffer: its last chunk is mostly empty, and thousands of those would take far
-   * more memory than the budget counts.
+   * Appends a buffer, copying it if it is small. A small buffer's last chunk is mostly empty, so
+   * keeping thousands of them would use far more memory than the budget accounts for.
    */
   private static void append(WireBuffer out, WireBuffer part) {
     if (part.size() < WireBuffer.CHUNK_BYTES) {
@@ -131,7 +135,7 @@ final class DeferredReplyWriter {
     }
   }
 
-  /** Reads one operation's key-values and appends them, with the counts that follow them. */
+  /** Reads and appends one operation's key-values, followed by its count fields. */
   private void writeKeyValues(WireBuffer response, DeferredReads.Item item) {
     keyValueCount = 0;
     int field =

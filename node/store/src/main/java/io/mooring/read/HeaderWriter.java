@@ -6,18 +6,18 @@ import io.mooring.base.WireBuffer;
 import java.util.function.LongSupplier;
 
 /**
- * Encodes the {@code ResponseHeader} of one member, which is field 1 of every etcd response:
+ * Encodes a member's {@code ResponseHeader}, which is field 1 of every etcd response:
  *
  * <pre>
  * | 0a, length | 08 cluster id | 10 member id | 18 revision | 20 raft term |
  * </pre>
  *
- * <p>Since field 1 comes first, a response is encoded as its header followed by the encoding of the
- * message without one. No response object is built a second time to add the header. Any thread.
+ * <p>Because field 1 comes first, a response can be encoded as its header followed by the message
+ * without a header. This avoids rebuilding the response object just to add the header. Thread-safe.
  */
 public final class HeaderWriter {
 
-  /** The largest header, with its tag and length. */
+  /** The maximum size of a header, including its tag and length. */
   public static final int MAX_BYTES = 48;
 
   /** The header's field number, the same in every response. */
@@ -27,11 +27,11 @@ public final class HeaderWriter {
   private final LongSupplier raftTerm;
 
   /**
-   * Creates the writer of a member.
+   * Creates a member's header writer.
    *
    * @param clusterId unsigned
    * @param memberId unsigned
-   * @param raftTerm the member's current term; called on any thread, must not block
+   * @param raftTerm supplies the member's current term; called on any thread, and must not block
    */
   public HeaderWriter(long clusterId, long memberId, LongSupplier raftTerm) {
     WireBuffer out = new WireBuffer(2 * 11);
@@ -44,7 +44,7 @@ public final class HeaderWriter {
   /**
    * Appends the header field.
    *
-   * @param revision 0 leaves the revision out
+   * @param revision omitted if 0
    */
   public void write(WireBuffer out, long revision) {
     long term = raftTerm.getAsLong();
@@ -56,17 +56,17 @@ public final class HeaderWriter {
   }
 
   /**
-   * Appends the header of a response nested in a transaction's response: etcd sets nothing there
-   * but the revision.
+   * Appends the header of a response nested in a transaction response, in which etcd sets only the
+   * revision.
    *
-   * @param revision 0 writes an empty header
+   * @param revision 0 for an empty header
    */
   static void writeNested(WireBuffer out, long revision) {
     out.delimited(HEADER, WireBuffer.int64FieldSize(revision));
     out.int64Field(ResponseHeader.REVISION_FIELD_NUMBER, revision);
   }
 
-  /** Encodes a response that has no header yet, behind one. */
+  /** Encodes a header, followed by a response that does not have one yet. */
   public WireBuffer encode(MessageLite response, long revision) {
     int size = response.getSerializedSize();
     WireBuffer out = new WireBuffer(MAX_BYTES + size);

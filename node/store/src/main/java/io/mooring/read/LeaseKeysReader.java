@@ -23,7 +23,10 @@ import java.util.function.Supplier;
 /** Reads the keys of leases on a reader thread, for the expiry guard. */
 public final class LeaseKeysReader implements LeaseKeys {
 
-  /** Returns the kind of a lease that has only one key, on a reader thread. */
+  /**
+   * Classifies a key, by returning the kind of a lease that had only that key. Called on a reader
+   * thread.
+   */
   @FunctionalInterface
   public interface KindOfKey {
     Kind of(Snapshot store, ByteString key);
@@ -35,7 +38,7 @@ public final class LeaseKeysReader implements LeaseKeys {
   private final List<GuardedPrefix> prefixes;
   private final KindOfKey kindOfKey;
 
-  /** Creates the reader of the lease clock's loop, where its futures complete. */
+  /** Creates a reader whose futures complete on {@code loop}, the lease event loop. */
   public LeaseKeysReader(
       Loop loop,
       ReaderPool readers,
@@ -97,8 +100,9 @@ public final class LeaseKeysReader implements LeaseKeys {
   }
 
   /**
-   * The Lock and Election services name a key {@code <name>/<lease id in hex>}, and so does the
-   * concurrency package of etcd's Go client, which makes such keys with plain transactions.
+   * Returns the suffix that identifies a lock's key. The Lock and Election services name their keys
+   * {@code <name>/<lease id in hex>}. So does the concurrency package of etcd's Go client, which
+   * creates such keys with plain transactions.
    */
   private static ByteString lockSuffix(long leaseId) {
     return ByteString.copyFromUtf8("/" + Long.toString(leaseId, 16));
@@ -110,8 +114,8 @@ public final class LeaseKeysReader implements LeaseKeys {
   }
 
   /**
-   * Returns the first key above a prefix. A prefix ends with a slash or with UTF-8 text, so never
-   * with 0xff.
+   * Returns the first key after all keys with a prefix. The last byte cannot be 0xff, because a
+   * prefix ends with a slash or with UTF-8 text.
    */
   private static byte[] end(byte[] prefix) {
     byte[] end = prefix.clone();

@@ -21,34 +21,45 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what the Lease service lists: the keys of one lease, and the ids of all leases. */
+/**
+ * Reads the lists that the Lease service returns: the keys of one lease, and the IDs of all leases.
+ */
 public final class LeaseReader {
 
-  /** Up to so many leases are listed on the client loop; more would delay its other clients. */
+  /**
+   * The maximum number of leases to list on the client event loop. Listing more would delay its
+   * other clients.
+   */
   private static final int MAX_LEASES_ON_LOOP = 1000;
 
-  /** Heap for listing a lease: its remaining time, the sort arrays and its part of the response. */
+  /**
+   * Heap needed to list one lease: its remaining time, its entries in the sort arrays, and its part
+   * of the response.
+   */
   private static final long LISTED_LEASE_BYTES = 48;
 
-  /** Keys are charged to the reply budget in steps, because a reservation costs more than a key. */
+  /**
+   * Keys are charged to the response budget in steps, because a reservation costs more than
+   * appending a key.
+   */
   private static final int RESERVATION_STEP_BYTES = 16 << 10;
 
   private final Loop loop;
   private final ReaderPool readers;
   private List<Work<?>> waiting = new ArrayList<>();
 
-  /** Creates the reader of a client loop, where its futures complete. */
+  /** Creates the reader for a client event loop, on which its futures complete. */
   public LeaseReader(Loop loop, ReaderPool readers) {
     this.loop = loop;
     this.readers = readers;
   }
 
   /**
-   * Appends the keys of a lease to a {@code LeaseTimeToLiveResponse}: in key order, as of the view
-   * or a little later.
+   * Appends a lease's keys to a {@code LeaseTimeToLiveResponse}, in key order, as of the view or
+   * slightly later.
    *
-   * @param reply has all other fields; is closed here on failure
-   * @return the same reply; fails if it exceeds its budget
+   * @param reply already contains all other fields; closed by this method on failure
+   * @return the same buffer; fails if it exceeds its budget
    */
   public Future<ReplyBuffer> appendKeys(View view, long leaseId, ReplyBuffer reply) {
     return readers
@@ -75,10 +86,11 @@ public final class LeaseReader {
 
   /**
    * Runs a computation that needs the keys of a few leases. After a failover, thousands of renewals
-   * per second need this, so all computations of one turn of the loop share a snapshot and a task.
+   * per second need this, so all computations from one event loop iteration share a snapshot and a
+   * reader task.
    *
-   * @param work runs on another thread; it may use what it is given only until it returns
-   * @return its result
+   * @param work runs on another thread, and must not use its argument after returning
+   * @return the result of {@code work}
    */
   public <T extends @Nullable Object> Future<T> withKeys(
       View view, Function<Authorizer.LeaseKeys, T> work) {
@@ -90,11 +102,11 @@ public final class LeaseReader {
     return promise.future();
   }
 
-  /** A computation, and what becomes of it. */
+  /** A computation, and the promise for its result. */
   private record Work<T extends @Nullable Object>(
       Function<Authorizer.LeaseKeys, T> work, Promise<T> promise) {
 
-    /** Runs on a reader thread. Returns what completes the promise on the loop. */
+    /** Runs on a reader thread. Returns the action that completes the promise on the event loop. */
     Runnable run(Authorizer.LeaseKeys keys) {
       T result = work.apply(keys);
       return () -> promise.complete(result);
@@ -109,7 +121,10 @@ public final class LeaseReader {
         .onFailure(cause -> batch.forEach(work -> work.promise().fail(cause)));
   }
 
-  /** Runs a computation that needs the keys of many leases; otherwise like {@link #withKeys}. */
+  /**
+   * Like {@link #withKeys}, but for a computation that needs the keys of many leases, which gets
+   * its own reader task.
+   */
   public <T extends @Nullable Object> Future<T> withManyKeys(
       View view, Function<Authorizer.LeaseKeys, T> work) {
     return readers.submit(
@@ -123,22 +138,23 @@ public final class LeaseReader {
   }
 
   /**
-   * Reserves the memory that {@link #appendIds} and its arguments need. One list at a time always
-   * fits, because an operator needs it to shrink a store that has too many leases.
+   * Reserves the memory for {@link #appendIds} and its arguments. A list of any size is admitted if
+   * nothing else is reserved, because an operator needs it to shrink a store that has too many
+   * leases.
    *
-   * @return false if the budget has too little left; the caller then closes the reply
+   * @return false if the budget is insufficient, in which case the caller must close the buffer
    */
   public static boolean reserveIds(View view, ReplyBuffer reply) {
     return reply.reserveOrFirst(view.leases().size() * LISTED_LEASE_BYTES);
   }
 
   /**
-   * Appends all leases to a {@code LeaseLeasesResponse}: first those in {@code remaining}, the next
-   * to expire before all others, and then the rest by ascending id.
+   * Appends all leases to a {@code LeaseLeasesResponse}. Those in {@code remaining} come first,
+   * soonest to expire first, followed by the rest in ascending ID order.
    *
-   * @param remaining pairs of a lease id and its remaining nanoseconds, for leases whose remaining
+   * @param remaining pairs of lease ID and remaining nanoseconds, for the leases whose remaining
    *     time this member knows
-   * @return the same reply
+   * @return the same buffer
    */
   public Future<ReplyBuffer> appendIds(View view, long[] remaining, ReplyBuffer reply) {
     return view.leases().size() <= MAX_LEASES_ON_LOOP

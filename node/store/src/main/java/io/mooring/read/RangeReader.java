@@ -30,49 +30,59 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads ranges for one client loop. There are three ways, the cheapest first:
+ * Reads ranges for one client event loop. There are three paths, from cheapest to most expensive:
  *
  * <ol>
- *   <li>A single key that the engine has in memory is read on the loop.
- *   <li>A range of an engine that keeps all data in memory begins on the loop. After about 0.2 ms
- *       the rest moves to a reader thread.
- *   <li>Everything else may wait for a disk and runs on a reader thread. Reads requested in the
- *       same turn of the loop share a task, and their replies return together. A range that takes
- *       longer than about 0.2 ms does not hold up the others: they go on in another task. While the
- *       engine {@link MvccEngine#isCold is cold}, single keys are spread over many threads.
+ *   <li>A single key that the engine has in memory is read on the event loop.
+ *   <li>If the engine keeps all data in memory, a range starts on the event loop, and moves to a
+ *       reader thread after about 0.2 ms.
+ *   <li>Anything else may wait for the disk, and runs on a reader thread. Reads requested in the
+ *       same event loop iteration share a task, and their responses return together. A range that
+ *       takes longer than about 0.2 ms does not delay the others, which continue in another task.
+ *       While the engine {@link MvccEngine#isCold is cold}, single-key reads are spread over many
+ *       threads.
  * </ol>
  *
- * <p>Compaction may pass the revision of a view before the range is read. A request for the newest
- * revision is then repeated on a newer view, which satisfies it as well. A request that names the
- * revision fails with {@link EtcdError#COMPACTED}.
+ * <p>Compaction may pass a view's revision before the range is read. A request for the latest
+ * revision is then retried on a newer view, which satisfies it equally well. A request for that
+ * specific revision fails with {@link EtcdError#COMPACTED}.
  */
 public final class RangeReader {
 
-  /** Keys of a short range, which others may wait for: about 0.2 ms. */
+  /**
+   * The maximum number of keys in a range that other work may wait for. Scanning them takes about
+   * 0.2 ms.
+   */
   private static final int SHORT_RANGE_KEYS = 1_500;
 
-  /** Bytes copied in the slice on the client loop. */
+  /** The maximum number of bytes to copy in the slice that runs on the client event loop. */
   private static final int LOOP_SLICE_BYTES = 512 << 10;
 
-  /** Bytes that a reader thread encodes between two extensions of the reply's share. */
+  /**
+   * The number of bytes that a reader thread encodes between extensions of the response's
+   * reservation.
+   */
   private static final int READER_SLICE_BYTES = 256 << 10;
 
-  /** Single keys in one task: enough to hide the hand-over, few enough to occupy all readers. */
+  /**
+   * Single-key reads per task: enough to amortize the thread handoff, but few enough to keep all
+   * readers busy.
+   */
   private static final int TASK_KEYS = 64;
 
-  /** Single keys in a task that waits for the disk. */
+  /** Single-key reads per task while the engine is cold. */
   private static final int COLD_TASK_KEYS = 8;
 
-  /** A range counts as this many single keys. */
+  /** A range counts as this many single-key reads. */
   private static final int RANGE_WEIGHT = 8;
 
   private static final int RANGE_CHUNK_BYTES = 16 << 10;
   private static final int POINT_CHUNK_BYTES = 512;
 
   /**
-   * Fails a read on a reader thread whose revision was compacted after the view was taken. It is
-   * compared by identity: only this failure is repeated on a newer view, not a transaction that
-   * itself names a compacted revision.
+   * Signals from a reader thread that the revision was compacted after the view was taken. It is
+   * compared by identity, so that only this failure is retried on a newer view, and not a
+   * transaction that explicitly requests a compacted revision.
    */
   @SuppressWarnings("StaticAssignmentOfThrowable")
   private static final EtcdException COMPACTED_DURING_READ = EtcdError.COMPACTED.exception();
@@ -85,15 +95,15 @@ public final class RangeReader {
   private final Supplier<View> newestView;
   private final PinRegistry pins;
 
-  /** Reads requested in this turn of the loop that need a reader thread. */
+  /** The reads requested in this event loop iteration that need a reader thread. */
   private List<StoreRead> reads = new ArrayList<>();
 
   /**
-   * A range that is valid and authorized.
+   * A validated and authorized range request.
    *
-   * @param requestedRevision as the client sent it; 0 or below for the newest
-   * @param view at least as fresh as the request demands
-   * @param deadlineNs on the clock of the client loop; {@link Long#MAX_VALUE} for none
+   * @param requestedRevision as sent by the client; 0 or less means the latest
+   * @param view at least as recent as the request requires
+   * @param deadlineNs on the client event loop's clock, or {@link Long#MAX_VALUE} for none
    */
   record Request(
       RangeQuery query, long requestedRevision, View view, long deadlineNs, Holder client) {
@@ -104,7 +114,7 @@ public final class RangeReader {
     }
   }
 
-  /** A read on its way to a reader thread and back, with a reply or a failure. */
+  /** A read that is handed to a reader thread, and comes back with a response or a failure. */
   private static final class StoreRead {
     private final Request request;
     private final Promise<ReplyBuffer> promise;
@@ -118,13 +128,13 @@ public final class RangeReader {
   }
 
   /**
-   * Creates the reader of a loop.
+   * Creates the reader for an event loop.
    *
-   * @param readers shared by all loops
-   * @param budget counts the replies of all loops
-   * @param chunks memory for large replies, which all loops reuse
-   * @param newestView the newest view of this member; called on any thread, must not block
-   * @param pins of the engine, for ranges that are answered in chunks
+   * @param readers shared by all event loops
+   * @param budget accounts for the responses of all event loops
+   * @param chunks pooled memory for large responses, shared by all event loops
+   * @param newestView supplies this member's latest view; called on any thread, and must not block
+   * @param pins the engine's pin registry, for streamed ranges
    */
   public RangeReader(
       Loop loop,
@@ -144,14 +154,14 @@ public final class RangeReader {
   }
 
   /**
-   * Reads a range. Called on the loop, where the future completes.
+   * Reads a range. Must be called on the event loop, where the future also completes.
    *
-   * @param requestedRevision as the client sent it; 0 or below for the newest
-   * @param view at least as fresh as the request demands
-   * @param deadlineNs on the loop's clock; {@link Long#MAX_VALUE} for none. A read that still waits
-   *     for a reader thread by then fails without being read
-   * @param client its share covers the reply
-   * @return the encoded {@code RangeResponse}; the caller owns it
+   * @param requestedRevision as sent by the client; 0 or less means the latest
+   * @param view at least as recent as the request requires
+   * @param deadlineNs on the event loop's clock, or {@link Long#MAX_VALUE} for none. A read that is
+   *     still waiting for a reader thread at its deadline fails without running
+   * @param client the client whose share the response is charged to
+   * @return the encoded {@code RangeResponse}, which the caller owns
    */
   public Future<ReplyBuffer> read(
       RangeQuery query, long requestedRevision, View view, long deadlineNs, Holder client) {
@@ -171,7 +181,7 @@ public final class RangeReader {
     MvccEngine engine = request.view().engine();
     Peek peek = engine.peek(request.query().keys().from(), request.atRevision());
     if (peek.known()) {
-      // The engine may have compacted the revision during the peek. Its state would show that now.
+      // The engine may have compacted the revision during the peek, so check its state afterward.
       return engine.state().compactRevision() <= request.atRevision()
           ? encodePoint(request, peek)
           : readAfterCompaction(request);
@@ -179,7 +189,9 @@ public final class RangeReader {
     return readStore(request);
   }
 
-  /** Reads on a reader thread, together with the other reads of this turn. */
+  /**
+   * Queues a read for a reader thread, batched with the other reads from this event loop iteration.
+   */
   private Future<ReplyBuffer> readStore(Request request) {
     Promise<ReplyBuffer> promise = loop.promise();
     if (reads.isEmpty()) {
@@ -199,7 +211,7 @@ public final class RangeReader {
     return withinBudget(reply);
   }
 
-  /** Passes the reads of this turn to the reader threads. */
+  /** Submits the batched reads to the reader threads. */
   private void sendReads() {
     boolean cold = reads.get(0).request.view().engine().base().isCold();
     List<StoreRead> all = cold ? spreadPoints(reads) : reads;
@@ -216,7 +228,7 @@ public final class RangeReader {
     }
   }
 
-  /** Passes single keys to the threads for cold reads, and returns the reads that remain. */
+  /** Submits single-key reads to the cold reader threads, and returns the remaining reads. */
   private List<StoreRead> spreadPoints(List<StoreRead> all) {
     List<StoreRead> kept = new ArrayList<>();
     List<StoreRead> points = new ArrayList<>();
@@ -238,7 +250,7 @@ public final class RangeReader {
     }
   }
 
-  /** Reads that share a snapshot, one after another; on a reader thread. */
+  /** Runs reads sequentially on a reader thread, using a shared snapshot. */
   private final class ReadTask implements Runnable {
     private List<StoreRead> batch;
     private int position;
@@ -271,7 +283,10 @@ public final class RangeReader {
       complete(batch);
     }
 
-    /** Lets the others go on, since the current read takes longer. */
+    /**
+     * Completes the finished reads and resubmits the waiting ones, so that they do not wait for the
+     * current, long read.
+     */
     private void passOn() {
       List<StoreRead> all = batch;
       int current = position;
@@ -299,7 +314,7 @@ public final class RangeReader {
     }
   }
 
-  /** Reads a first slice on the loop; a range that needs more continues on a reader thread. */
+  /** Reads the first slice on the event loop. A longer range continues on a reader thread. */
   private Future<ReplyBuffer> readOnLoop(Request request) {
     Snapshot snapshot = request.view().engine().snapshot();
     if (snapshot.state().compactRevision() > request.atRevision()) {
@@ -314,7 +329,7 @@ public final class RangeReader {
         reply.endRange(scan.result());
         return withinBudget(reply);
       }
-      // Bytes that wait for a reader thread count towards the budget too.
+      // Bytes that are waiting for a reader thread also count toward the budget.
       if (!reply.reserve(reply.size() + scan.heldBytes())) {
         reply.close();
         return Future.failedFuture(ReplyBuffer.REFUSAL.exception());
@@ -352,7 +367,7 @@ public final class RangeReader {
     promise.complete(reply);
   }
 
-  /** Reads a whole range; on a reader thread. */
+  /** Reads a whole range from its own snapshot. Runs on a reader thread. */
   private ReplyBuffer scan(Request request) {
     try (Snapshot snapshot = request.view().engine().snapshot()) {
       return scan(request, snapshot, () -> {});
@@ -362,7 +377,7 @@ public final class RangeReader {
   /**
    * Reads a whole range from a snapshot.
    *
-   * @param beforeLong runs before the rest of a range that is not short
+   * @param beforeLong runs if the range turns out to be long, before the rest is read
    */
   private ReplyBuffer scan(Request request, Snapshot snapshot, Runnable beforeLong) {
     refuseIfExpired(request.deadlineNs());
@@ -437,11 +452,11 @@ public final class RangeReader {
   }
 
   /**
-   * Reads a valid transaction that only reads.
+   * Executes a validated read-only transaction.
    *
-   * @param view at least as fresh as the request demands
+   * @param view at least as recent as the request requires
    * @param deadlineNs as in {@link #read(RangeQuery, long, View, long, Holder)}
-   * @return the encoded {@code TxnResponse}; the caller owns it
+   * @return the encoded {@code TxnResponse}, which the caller owns
    */
   public Future<ReplyBuffer> read(TxnRequest request, View view, long deadlineNs, Holder client) {
     return onReader(
@@ -476,12 +491,12 @@ public final class RangeReader {
   }
 
   /**
-   * Reads the key-values that the reply to an applied write still lacks. If that fails for want of
-   * budget, time or data, the client gets {@link ReplyBuffer#WRITTEN}, because the write itself
-   * stays applied.
+   * Reads the key-values that are still missing from the response to an applied write. If the
+   * budget is exhausted, the pin has expired or the data is gone, the client gets {@link
+   * ReplyBuffer#WRITTEN}, because the write itself remains applied.
    *
-   * @param outcome has deferred reads and their pin, which is closed here
-   * @return the encoded response; the caller owns it
+   * @param outcome has deferred reads and their pin, which this method closes
+   * @return the encoded response, which the caller owns
    */
   public Future<ReplyBuffer> readDeferred(Outcome outcome) {
     DeferredReads reads = Check.present(outcome.deferred(), "the reply is complete already");
@@ -504,7 +519,7 @@ public final class RangeReader {
       if (e.kind() != EngineException.Kind.CLOSED) {
         throw e;
       }
-      // The member has installed a snapshot from its leader and closed the engine of the write.
+      // The member has installed a Raft snapshot, and closed the engine that the write went to.
       throw ReplyBuffer.WRITTEN.exception();
     }
   }
@@ -528,10 +543,10 @@ public final class RangeReader {
   }
 
   /**
-   * Begins a range that is answered in chunks, and pins its revision.
+   * Starts a streamed range, and pins its revision.
    *
-   * @param chunkBytes the size that chunks approach
-   * @return the range; the caller closes it
+   * @param chunkBytes the target chunk size
+   * @return the range, which the caller must close
    */
   public Future<StreamedRange> stream(
       RangeQuery query, long requestedRevision, View view, int chunkBytes, Holder client) {
@@ -554,7 +569,10 @@ public final class RangeReader {
         new StreamedRange(request, pin, pinUntilNs, chunkBytes, budget, headers));
   }
 
-  /** Reads the next chunk of a streamed range. The caller waits for one before the next. */
+  /**
+   * Reads the next chunk of a streamed range. The caller must wait for each chunk before requesting
+   * the next.
+   */
   public Future<StreamedRange.Chunk> next(StreamedRange range) {
     long nowNs = loop.nowNs();
     return onReader(() -> range.next(nowNs));

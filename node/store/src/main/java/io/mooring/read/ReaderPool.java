@@ -10,34 +10,40 @@ import io.vertx.core.Promise;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
-/** Runs reads that may wait for a disk: on the threads of {@link Readers}, or in a simulation. */
+/**
+ * Runs reads that may wait for the disk, either on the threads of {@link Readers} or in the
+ * simulator.
+ */
 @FunctionalInterface
 public interface ReaderPool {
 
   /**
-   * Queues a task. Any thread.
+   * Queues a task. May be called on any thread.
    *
-   * @return false when the queue is full; the task will not run
+   * @return false if the queue is full, in which case the task will not run
    */
   boolean offer(Runnable task);
 
   /**
-   * Like {@link #offer}, for a task that will mostly wait for the disk. Many more of these may run
-   * at once than there are processors.
+   * Like {@link #offer}, for a task that will mostly wait for the disk. Far more of these may run
+   * concurrently than there are CPUs.
    */
   default boolean offerCold(Runnable task) {
     return offer(task);
   }
 
-  /** Reports a failed read, which stops the member if it proves damage to its store. Any thread. */
+  /**
+   * Reports a failed read, which stops the member if the failure shows that its store is corrupt.
+   * May be called on any thread.
+   */
   default void failed(MvccEngine engine, Throwable cause) {}
 
   /**
-   * Queues work that has a result. Any thread.
+   * Queues work that returns a result. May be called on any thread.
    *
-   * @param loop the future completes there
-   * @param queueFull fails the future when the queue is full
-   * @return the result, or what the work threw
+   * @param loop the event loop on which the future completes
+   * @param queueFull the error to fail with if the queue is full
+   * @return the work's result, or whatever it threw
    */
   default <T> Future<T> submit(Loop loop, Supplier<T> work, WireError queueFull) {
     Promise<T> promise = loop.promise();
@@ -47,7 +53,7 @@ public interface ReaderPool {
               try {
                 promise.complete(work.get());
               } catch (Throwable e) {
-                promise.fail(e); // errors too, or the client would wait for ever
+                promise.fail(e); // including Errors, or the client would wait forever
               }
             });
     if (accepted) {
@@ -59,10 +65,10 @@ public interface ReaderPool {
             : queueFull.exception());
   }
 
-  /** A pool that passes on what is reported to {@link #failed}. */
+  /** A pool that forwards the failures reported to {@link #failed}. */
   interface Reporting extends ReaderPool {
 
-    /** Sets the receiver of failed reads. */
+    /** Sets the handler for failed reads. */
     void reportFailuresTo(BiConsumer<MvccEngine, Throwable> receiver);
   }
 }

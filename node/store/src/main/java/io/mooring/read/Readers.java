@@ -13,21 +13,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A limited number of threads for reads that may wait for a disk. While all are busy, further reads
- * wait in a bounded queue. The threads are never interrupted.
+ * A fixed number of threads for reads that may wait for the disk. While all are busy, additional
+ * reads wait in a bounded queue. The threads are never interrupted.
  */
 public final class Readers implements ReaderPool.Reporting, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Readers.class);
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
-  /** Heap that one waiting read takes, including its gRPC call. */
+  /** Heap used by one queued read, including its gRPC call. */
   static final int WAITING_READ_BYTES = 2048;
 
-  /** A queue up to this length is not counted, which keeps ordinary reads off the account. */
+  /**
+   * Reads are not charged to the memory account until the queue reaches this length, so ordinary
+   * reads never touch the account.
+   */
   static final int FREE_READS = 128;
 
-  /** Reads of single keys that wait for the disk at the same time. */
+  /** The maximum number of cold single-key reads that wait for the disk concurrently. */
   static final int COLD_THREADS = 16;
 
   private static final long COLD_IDLE_SECONDS = 30;
@@ -43,8 +46,8 @@ public final class Readers implements ReaderPool.Reporting, AutoCloseable {
   /**
    * Starts the threads.
    *
-   * @param threadCount 1 or more
-   * @param memory counts the tasks that wait
+   * @param threadCount at least 1
+   * @param memory accounts for queued tasks
    */
   public Readers(int threadCount, MemoryAccount memory) {
     this.memory = memory;
@@ -109,12 +112,12 @@ public final class Readers implements ReaderPool.Reporting, AutoCloseable {
     failures.accept(engine, cause);
   }
 
-  /** Tasks that wait at this moment, for metrics. */
+  /** Returns the number of queued tasks, for metrics. */
   public int waiting() {
     return pool.getQueue().size() + coldPool.getQueue().size();
   }
 
-  /** Accepts no more tasks and waits up to 5 s for those already accepted. */
+  /** Stops accepting tasks, and waits up to 5 s for the accepted ones. */
   @Override
   public void close() {
     long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(CLOSE_TIMEOUT_SECONDS);
@@ -137,8 +140,8 @@ public final class Readers implements ReaderPool.Reporting, AutoCloseable {
   }
 
   /**
-   * Tasks report their failures to the client themselves. This catches defects in that reporting,
-   * so that none of them ends a thread.
+   * Tasks report their own failures to the client. This catches bugs in that reporting, so that
+   * they cannot kill a thread.
    */
   private static void run(Runnable task) {
     try {

@@ -17,46 +17,56 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One encoded reply message on its way from a reader or a service to the socket, together with the
- * memory that it holds. The reply to a read counts for its {@link Holder}. A sixteenth of the
- * account is kept for the replies to writes, so that reads alone cannot use up what a write needs
- * for its reply.
+ * An encoded response message on its way from a reader or service to the socket, together with its
+ * memory reservation. A read's response is charged to its {@link Holder}. One sixteenth of the
+ * account is set aside for write responses, so that reads cannot exhaust the memory that a write
+ * needs for its response.
  *
- * <p>A large range is encoded piece by piece, and {@link #reserve()} extends the share as the reply
- * grows. Stored key-values are already encoded, so a {@code RangeResponse} is their concatenation:
+ * <p>A large range is encoded incrementally, and {@link #reserve()} extends the reservation as the
+ * response grows. Stored key-values are already encoded, so a {@code RangeResponse} simply
+ * concatenates them:
  *
  * <pre>
  * | 0a header | 12, length, key-value | … | 18 more | 20 count |
  * </pre>
  *
- * <p>The buffer has one owner at a time: the reader, then the service, then the gRPC call. The last
- * owner closes it when the bytes have been written or never will be, which returns the share. One
- * thread at a time; closing may happen on any thread.
+ * <p>The buffer has one owner at a time: first the reader, then the service, and then the gRPC
+ * call. The last owner closes it once the bytes have been written or never will be, which releases
+ * the reservation. Only one thread may use it at a time, but any thread may close it.
  */
 public final class ReplyBuffer implements RangeSink, AutoCloseable {
 
-  /** Refuses a read, or a write before it is proposed, while replies have no memory left. */
+  /**
+   * Rejects a read, or a write that has not been proposed yet, while the memory for responses is
+   * exhausted.
+   */
   public static final WireError REFUSAL = MooringError.TOO_MANY_REPLY_BYTES.error();
 
   /**
-   * Answers a write that was applied, but whose reply did not fit or could not be read in time. The
-   * text differs from {@link #REFUSAL} because the client must not take the write for refused.
+   * The error for a write that was applied, but whose response did not fit or could not be read in
+   * time. Its text differs from {@link #REFUSAL}, because the client must not conclude that the
+   * write was rejected.
    */
   public static final WireError WRITTEN =
       new TransportError(
           Code.RESOURCE_EXHAUSTED,
           "mooring: the write was applied, but its response is too large to return");
 
-  /** Replies up to this size count as a part of their call, which keeps them off the account. */
+  /**
+   * Responses up to this size are covered by their call's memory, so they never touch the account.
+   */
   public static final int FREE_BYTES = 4 << 10;
 
-  /** The part of the account that reads may use. */
+  /** The fraction of the account that reads may use. */
   static final double READS_FRACTION = 15.0 / 16;
 
   private WireBuffer bytes;
   private final @Nullable MemoryAccount budget;
 
-  /** Null if the reply answers a write, which is applied and may use all of the budget. */
+  /**
+   * The client that the response is charged to. Null for the response to a write, which has already
+   * been applied and may use the whole budget.
+   */
   private @Nullable Holder reader;
 
   private @Nullable Runnable onClose;
@@ -74,20 +84,21 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
     this.onClose = onClose;
   }
 
-  /** Encodes a small message, which takes no part in the budget. */
+  /** Encodes a small message that is not charged to the budget. */
   public static ReplyBuffer of(MessageLite message) {
     WireBuffer bytes = new WireBuffer(message.getSerializedSize());
     bytes.message(message);
     return new ReplyBuffer(bytes, null, null, null);
   }
 
-  /** Takes over an encoded message that takes no part in the budget. */
+  /** Takes ownership of an encoded message that is not charged to the budget. */
   public static ReplyBuffer of(WireBuffer bytes) {
     return new ReplyBuffer(bytes, null, null, null);
   }
 
   /**
-   * Takes over an encoded message whose size its sender limits by other means than the budget.
+   * Takes ownership of an encoded message whose size the sender limits by some means other than the
+   * budget.
    *
    * @param onClose runs once, on any thread, when the bytes have been written or never will be
    */
@@ -95,22 +106,22 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
     return new ReplyBuffer(bytes, null, null, onClose);
   }
 
-  /** Takes over what is encoded of the reply to a read; nothing is reserved yet. */
+  /** Takes ownership of a read's partially encoded response. Nothing is reserved yet. */
   public static ReplyBuffer toRead(WireBuffer bytes, MemoryAccount budget, Holder reader) {
     return new ReplyBuffer(bytes, budget, reader, null);
   }
 
-  /** Takes over what is encoded of the reply to a write; nothing is reserved yet. */
+  /** Takes ownership of a write's partially encoded response. Nothing is reserved yet. */
   public static ReplyBuffer toWrite(WireBuffer bytes, MemoryAccount budget) {
     return new ReplyBuffer(bytes, budget, null, null);
   }
 
-  /** The encoded message. */
+  /** Returns the encoded message. */
   public WireBuffer bytes() {
     return bytes;
   }
 
-  /** Bytes encoded so far. */
+  /** Returns the number of bytes encoded so far. */
   public int size() {
     return bytes.size();
   }
@@ -122,7 +133,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
     keyValueCount++;
   }
 
-  /** Key-values appended so far. */
+  /** Returns the number of key-values appended so far. */
   int keyValueCount() {
     return keyValueCount;
   }
@@ -133,7 +144,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
     bytes.int64Field(RangeResponse.COUNT_FIELD_NUMBER, result.count());
   }
 
-  /** Makes the message the only field of an enclosing message. Nothing is copied. */
+  /** Wraps the message as the only field of an enclosing message, without copying. */
   void encloseInField(int number) {
     WireBuffer enclosing = new WireBuffer(16);
     enclosing.delimited(number, bytes.size());
@@ -142,17 +153,17 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   }
 
   /**
-   * Extends the share to all that is encoded so far.
+   * Extends the reservation to cover everything encoded so far.
    *
-   * @return false when the budget has too little left; the caller then closes the buffer
+   * @return false if the budget is insufficient, in which case the caller must close the buffer
    */
   public boolean reserve() {
     return reserve(bytes.size());
   }
 
   /**
-   * Extends the share to a total that includes bytes held outside this buffer, such as key-values
-   * that wait to be sorted. Small replies are not counted.
+   * Extends the reservation to a total that includes bytes held outside this buffer, such as
+   * key-values waiting to be sorted. Small responses are not charged.
    */
   boolean reserve(long totalBytes) {
     long missingBytes = totalBytes - reservedBytes;
@@ -168,22 +179,23 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   }
 
   /**
-   * Like {@link #reserve(long)}, but an empty budget accepts any size. For a reply that cannot be
-   * split and whose size is bounded by other means. Nothing may be reserved yet.
+   * Like {@link #reserve(long)}, but admits any size if the budget is entirely unused. For a
+   * response that cannot be split and whose size is bounded by other means. This must be the
+   * buffer's first reservation.
    */
   boolean reserveOrFirst(long totalBytes) {
     if (budget != null
         && totalBytes > FREE_BYTES
         && budget.usedBytes() == 0
         && budget.tryAcquireOrFirst(totalBytes)) {
-      reader = null; // it may exceed the client's share, so it counts as the member's
+      reader = null; // may exceed the client's share, so charge the member
       reservedBytes = totalBytes;
       return true;
     }
     return reserve(totalBytes);
   }
 
-  /** Acquires memory for a read, or records its refusal. */
+  /** Acquires memory for a read, and records a rejection if that fails. */
   static boolean tryAcquire(MemoryAccount budget, Holder reader, long bytes) {
     boolean acquired = reader.tryAcquireReply(budget, bytes, READS_FRACTION);
     if (!acquired) {
@@ -192,7 +204,10 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
     return acquired;
   }
 
-  /** Counts the whole reply to a write even if the budget is exceeded: it must not be refused. */
+  /**
+   * Charges a write's whole response even if that exceeds the budget, because it must not be
+   * rejected.
+   */
   public void reserveAlways() {
     Check.that(reader == null, "the reply to a read can be refused");
     long missingBytes = bytes.size() - reservedBytes;
@@ -202,26 +217,29 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
     }
   }
 
-  /** The account in which the reply counts; null if it counts in none. */
+  /** Returns the account that the response is charged to, or null if nothing is reserved. */
   public @Nullable MemoryAccount account() {
     return reservedBytes > 0 ? budget : null;
   }
 
-  /** Whether {@link #close} has an effect, so that a small reply needs no callback. */
+  /**
+   * Returns whether {@link #close} would have any effect. If not, as for a small response, no
+   * callback is needed.
+   */
   public boolean needsClose() {
     return reservedBytes > 0 || onClose != null || bytes.hasBorrowed();
   }
 
-  /** Closes the buffer after a write has failed, whose connection may still read the bytes. */
+  /**
+   * Closes the buffer after a failed socket write, without recycling its memory, which the
+   * connection may still read.
+   */
   public void abandon() {
     bytes.forget();
     close();
   }
 
-  /**
-   * Returns the share of the budget, and lets other replies reuse the memory. Further calls have no
-   * effect.
-   */
+  /** Releases the reservation, and recycles the memory for other responses. Idempotent. */
   @Override
   public void close() {
     bytes.recycle();

@@ -5,15 +5,15 @@ import io.mooring.api.storage.EngineStats;
 import io.mooring.machine.View;
 
 /**
- * Sizes and counts of the store behind a view, for the Status request and metrics.
+ * Size and count statistics for a view's store, used by the Status request and metrics.
  *
- * @param allocatedBytes space on disk, or heap for an engine without a disk
- * @param inUseBytes the part of that which holds data; the rest is free for reuse
- * @param keyCount keys that are not deleted
- * @param openSnapshots engine snapshots that are not closed yet
- * @param backlogEntries commits that the engine has not written to disk yet
+ * @param allocatedBytes the disk space used, or the heap used for an in-memory engine
+ * @param inUseBytes the part of {@code allocatedBytes} that holds data. The rest is free for reuse
+ * @param keyCount the number of live keys
+ * @param openSnapshots the number of open engine snapshots
+ * @param backlogEntries the number of commits that the engine has not written to disk yet
  * @param backlogBytes the size of those commits
- * @param heapBytes approximate heap that the engine uses
+ * @param heapBytes the engine's approximate heap usage
  */
 public record StoreFigures(
     long allocatedBytes,
@@ -27,10 +27,13 @@ public record StoreFigures(
   /** Reported for an empty store, because clients divide by the size. */
   private static final long MIN_ALLOCATED_BYTES = 4096;
 
-  /** An engine's own records and working pages, which hold no keys and are never free. */
+  /**
+   * An allowance for an engine's internal records and working pages, which hold no keys but are
+   * never free.
+   */
   private static final long OVERHEAD_BYTES = 64 << 10;
 
-  /** Reads the current figures. Any thread, never blocks. */
+  /** Reads the current statistics. May be called on any thread, and never blocks. */
   public static StoreFigures of(View view) {
     EngineState state = view.engine().state();
     EngineStats stats = view.engine().stats();
@@ -51,8 +54,8 @@ public record StoreFigures(
   }
 
   /**
-   * Returns the keys and values of all versions that are not compacted. Cheap enough for every
-   * write.
+   * Returns the total size of the keys and values in all uncompacted versions. Cheap enough to call
+   * on every write.
    */
   public static long liveBytes(View view) {
     return view.engine().state().logicalBytes();

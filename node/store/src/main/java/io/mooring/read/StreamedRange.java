@@ -20,33 +20,33 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One range that is answered in chunks, all at the same revision.
+ * A range whose response is streamed in chunks, all at the same revision.
  *
- * <p>Each chunk is read from a snapshot of its own, so a slow client holds no snapshot between
- * chunks. For {@link #PIN_NS} a pin keeps the revision readable. After that, compaction may remove
- * it, and the stream ends with {@link EtcdError#COMPACTED} after the chunks already sent, as in
- * etcd.
+ * <p>Each chunk is read from its own engine snapshot, so a slow client holds no snapshot between
+ * chunks. A pin keeps the revision readable for {@link #PIN_NS}. After that, compaction may remove
+ * it. As in etcd, the stream then fails with {@link EtcdError#COMPACTED} after the chunks already
+ * sent.
  *
- * <p>The first chunk has ten keys; later ones grow or shrink towards a size in bytes. All chunks
- * together carry the same answer as the plain range, whatever its options: the header, {@code more}
- * and {@code count} are in the last chunk. A range that is sorted by something other than its keys
- * is sorted in parts. One part stays in memory between chunks and counts towards the reply budget.
+ * <p>The first chunk has ten keys, and later chunks grow or shrink toward a target size in bytes.
+ * Whatever the options, the chunks add up to the same response as a unary range, with the header,
+ * {@code more} and {@code count} in the last chunk. A range that is not in key order is sorted in
+ * parts. One part stays in memory between chunks, and counts toward the response budget.
  *
- * <p>Chunks are read on reader threads, one after another. {@link #close} may be called on any
- * thread at any time.
+ * <p>Chunks are read sequentially on reader threads. {@link #close} may be called on any thread at
+ * any time.
  */
 public final class StreamedRange implements AutoCloseable {
 
-  /** How long a stream keeps its revision from being compacted. */
+  /** How long a stream protects its revision from compaction. */
   public static final long PIN_NS = 60_000_000_000L;
 
-  /** A chunk relies on the pin only if the pin lasts at least this much longer. */
+  /** A chunk relies on the pin only if the pin has at least this much time left. */
   private static final long PIN_MARGIN_NS = 5_000_000_000L;
 
   private static final long FIRST_CHUNK_KEYS = 10;
   private static final int FIRST_BYTES = 4 << 10;
 
-  /** Memory for a part of a sorted range: some 40,000 keys, or fewer with values. */
+  /** The memory for one part of a sorted range: about 40,000 keys, or fewer with values. */
   private static final long SORTED_PART_BYTES = 8 << 20;
 
   private final RangeReader.Request request;
@@ -58,10 +58,10 @@ public final class StreamedRange implements AutoCloseable {
   private final MemoryAccount budget;
   private final HeaderWriter headers;
 
-  /** Null for a range in the order of its keys. */
+  /** Null for a range that needs no sorting. */
   private final @Nullable SortedParts sorted;
 
-  /** Bytes of the reply budget that the part of a sorted range holds between chunks. */
+  /** The bytes of the response budget that a sorted range's current part holds between chunks. */
   private final AtomicLong heldBytes = new AtomicLong();
 
   private volatile boolean closed;
@@ -99,10 +99,10 @@ public final class StreamedRange implements AutoCloseable {
   public record Chunk(ReplyBuffer reply, boolean last) {}
 
   /**
-   * Reads the next chunk; on a reader thread.
+   * Reads the next chunk. Runs on a reader thread.
    *
-   * @throws io.mooring.api.error.EtcdException when the revision was compacted, or the reply budget
-   *     is used up
+   * @throws io.mooring.api.error.EtcdException if the revision has been compacted, or the response
+   *     budget is exhausted
    */
   Chunk next(long nowNs) {
     Check.that(!done, "a chunk after the last");
@@ -117,7 +117,7 @@ public final class StreamedRange implements AutoCloseable {
         throw EtcdError.COMPACTED.exception();
       }
       Chunk chunk = read(snapshot, reply);
-      // The pin may have broken during the read: then the chunk may lack keys.
+      // If the pin broke during the read, the chunk may be missing keys.
       if (compacted && pin.broken()) {
         throw EtcdError.COMPACTED.exception();
       }
@@ -127,7 +127,7 @@ public final class StreamedRange implements AutoCloseable {
       if (e.kind() != EngineException.Kind.CLOSED) {
         throw e;
       }
-      // The member has installed a snapshot from its leader. Its new engine lacks the pinned
+      // The member has installed a Raft snapshot, and its new engine does not have the pinned
       // revision.
       throw EtcdError.COMPACTED.exception();
     } catch (RuntimeException e) {
@@ -136,7 +136,7 @@ public final class StreamedRange implements AutoCloseable {
     }
   }
 
-  /** Unpins the revision. No chunk may be requested afterwards; one may still be in progress. */
+  /** Unpins the revision. No chunk may be requested afterward, but one may still be in progress. */
   @Override
   public void close() {
     pin.close();
@@ -162,10 +162,10 @@ public final class StreamedRange implements AutoCloseable {
   }
 
   /**
-   * Replaces the share of the budget that is held between chunks. {@link #close} may run at the
-   * same time on another thread; whichever of the two finishes last leaves nothing reserved.
+   * Replaces the reservation that is held between chunks. {@link #close} may run concurrently on
+   * another thread, in which case whichever finishes last releases everything.
    *
-   * @return false when the budget has too little left
+   * @return false if the budget is insufficient
    */
   private boolean hold(long bytes) {
     request.client().release(budget, heldBytes.getAndSet(0));
@@ -211,7 +211,10 @@ public final class StreamedRange implements AutoCloseable {
     }
   }
 
-  /** Follows etcd's rule: double the keys below half of the size, halve them above twice of it. */
+  /**
+   * Follows etcd's rule: double the key count if a chunk is under half the target size, and halve
+   * it if a chunk is over twice that size.
+   */
   private void adaptKeysPerChunk(int sentBytes) {
     if (sentBytes < chunkBytes / 2) {
       keysPerChunk *= 2;

@@ -1,10 +1,11 @@
 /**
- * Reads of the store: single keys, ranges, streamed ranges, the keys of leases, and sizes. Each is
- * answered from one view, and its reply is encoded within a budget.
+ * Reads from the store: single keys, ranges, streamed ranges, the keys of leases, and sizes. Each
+ * read is served from one view, and its response is encoded within a memory budget. Start with
+ * {@link io.mooring.read.RangeReader}.
  *
- * <p>What is in memory is read on the client loop; what may wait for a disk runs on the readers, a
- * small fixed pool of threads with a bounded queue. This package never writes and never waits for
- * consensus.
+ * <p>Data in memory is read on the client event loop. Reads that may wait for the disk run on the
+ * reader threads, a small fixed pool with a bounded queue. This package never writes, and never
+ * waits for consensus.
  *
  * <p>Internal: not a supported API.
  */

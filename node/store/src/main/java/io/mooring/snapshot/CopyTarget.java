@@ -10,7 +10,10 @@ import io.mooring.verify.StoreDamage;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Writes to the engine of a {@link StoreCopy} in batches of limited size. One thread at a time. */
+/**
+ * Writes to the destination engine of a {@link StoreCopy}, in batches of bounded size. Only one
+ * thread may use it at a time.
+ */
 final class CopyTarget {
 
   private static final long BATCH_BYTES = 2 << 20;
@@ -25,7 +28,7 @@ final class CopyTarget {
     this.engine = engine;
   }
 
-  /** Returns the open batch, for a record of some size. */
+  /** Returns the open batch, after accounting for a record of the given size. */
   WriteBatch batchFor(long bytes) {
     if (batch == null) {
       batch = engine.begin();
@@ -38,18 +41,24 @@ final class CopyTarget {
     return batchBytes >= BATCH_BYTES;
   }
 
-  /** Whether a single revision has taken the batch far beyond its normal size. */
+  /** Returns whether a single revision has grown the batch far beyond its normal size. */
   boolean isBatchOversized() {
     return batchBytes >= 2 * BATCH_BYTES;
   }
 
-  /** Commits whole revisions, which need not make a state of the member yet. */
+  /**
+   * Commits complete revisions without advancing the applied index. The result need not be a valid
+   * member state yet.
+   */
   void commit(long revision, long compactRevision) {
     EngineState last = engine.state();
     takeBatch().commit(last.appliedIndex(), last.appliedTerm(), revision, compactRevision);
   }
 
-  /** Gives the engine, which has all changes of a snapshot, the rest of that state. */
+  /**
+   * Copies the rest of the source's state and commits it. The engine must already have all of the
+   * source's changes.
+   */
   void complete(Snapshot source) {
     EngineState state = source.state();
     try (Snapshot own = engine.snapshot()) {
@@ -70,14 +79,17 @@ final class CopyTarget {
     }
   }
 
-  /** Small tables have no history, so only a comparison finds what has changed. */
+  /**
+   * Syncs a small table by comparing it with the source, because small tables have no history to
+   * replay.
+   */
   private void copyDifferences(Table table, Snapshot source, Snapshot own) {
     try (TableCursor wanted = source.tableScan(table, FIRST, null);
         TableCursor copied = own.tableScan(table, FIRST, null)) {
       boolean hasWanted = wanted.next();
       boolean hasCopied = copied.next();
       while (hasWanted || hasCopied) {
-        // A cursor at its end counts as above every key.
+        // An exhausted cursor sorts after every key.
         int order =
             hasWanted && hasCopied
                 ? Arrays.compareUnsigned(wanted.key(), copied.key())
@@ -104,7 +116,7 @@ final class CopyTarget {
     return open;
   }
 
-  /** Drops what a failed step has left. */
+  /** Discards any batch that a failed step left open. */
   void discard() {
     if (batch != null) {
       takeBatch().discard();

@@ -5,37 +5,41 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The directories of a member's engines: the live one and, while a snapshot is installed, the next
- * one. Called on the transfer loop; blocks.
+ * A member's engine directories: the live one and, while a Raft snapshot is being installed, the
+ * next one. All methods block, and are called on the transfer loop.
  */
 public interface EngineDirectories {
 
-  /** Returns the free bytes of the disk that holds all these directories. */
+  /** Returns the free space on the disk that holds these directories. */
   long freeBytes() throws IOException;
 
   /** Returns the directory of the live engine. */
   Path live() throws IOException;
 
-  /** Creates the empty directory of the next engine. There is at most one next engine. */
+  /** Creates an empty directory for the next engine. There is at most one next engine. */
   Path prepareNext() throws IOException;
 
   /**
-   * Records that the next engine is complete and durable. After a restart, the member uses it if
-   * its log starts right after the given entry. The record is durable when this method returns.
+   * Records that the next engine is complete and durable. After a restart, the member uses that
+   * engine if its Raft log starts immediately after {@code last}. The record is durable when this
+   * method returns.
    *
-   * @param last the last log entry that the engine's state includes
+   * @param last the last log entry included in the engine's state
    */
   void announce(EntryId last) throws IOException;
 
   /**
    * Records that the next engine is a complete and durable copy of the live one. After a restart,
-   * the member uses it in any case.
+   * the member uses it unconditionally.
    */
   default void announceCopy() throws IOException {
     throw new IOException("these directories take no copy of the live engine");
   }
 
-  /** Makes the announced engine the live one; durable when this method returns. */
+  /**
+   * Makes the engine recorded by {@link #announce} or {@link #announceCopy} the live one. The
+   * switch is durable when this method returns.
+   */
   void adopt() throws IOException;
 
   /** Deletes a directory and its contents. */

@@ -21,20 +21,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives snapshots, one at a time. Each chunk is verified and loaded into a new engine at once,
- * so the disk holds the old state and the new one, and no file in between. The engine is synced and
- * verified before Raft learns of the snapshot, and deleted unless Raft installs it. A load that the
- * disk has no space for is given up, see {@link SnapshotSpace}.
+ * Receives Raft snapshots, one at a time. Each chunk is verified and loaded directly into a new
+ * engine, so the disk holds the old and new states but no intermediate file. The engine is synced
+ * and verified before Raft is told about the snapshot, and is deleted unless Raft installs it. A
+ * load is aborted if there is not enough disk space; see {@link SnapshotSpace}.
  *
- * <p>When a stream breaks, the half-loaded engine waits for {@link #SUSPENDED_NS}, and a stream
- * with the same transfer id continues it. Any other snapshot replaces it at once: another leader
- * has a state of another moment, so its chunks do not fit. A restart deletes it, too.
+ * <p>If a stream breaks, the partially loaded engine is kept for {@link #SUSPENDED_NS}, and a
+ * stream with the same transfer ID resumes it. Any other snapshot replaces it immediately, because
+ * another leader's state is from a different point in time and its chunks would not fit. A restart
+ * also deletes it.
  */
 final class IncomingSnapshot implements SnapshotSink {
 
   private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshot.class);
 
-  /** Twice the time for which a sender tries to resume. */
+  /** Twice as long as a sender keeps trying to resume. */
   static final long SUSPENDED_NS = TimeUnit.MINUTES.toNanos(2);
 
   private final Loop work;
@@ -43,22 +44,27 @@ final class IncomingSnapshot implements SnapshotSink {
   private final Installer installer;
   private final InstallMeter meter;
 
-  /** The newest stream of the snapshot that is being received or installed. The peer loop's. */
+  /**
+   * The latest stream of the snapshot that is being received or installed. Confined to the peer
+   * event loop.
+   */
   private @Nullable Stream current;
 
-  /** The load that has an engine. Written on the transfer loop. */
+  /** The load that currently has an open engine. Written on the transfer loop. */
   private volatile @Nullable Load loading;
 
-  /** Last index of the newest snapshot that a leader has offered; 0 for none. */
+  /** The last index of the latest snapshot that a leader has offered, or 0 if there is none. */
   private volatile long offeredIndex;
 
   /** Provides the engine for a snapshot. */
   interface Engines {
-    /** Opens an empty engine for so many bytes. On the transfer loop. */
+    /**
+     * Opens an empty engine for at least {@code leastBytes} of data. Called on the transfer loop.
+     */
     StandbyEngine open(long leastBytes) throws IOException;
   }
 
-  /** Decides whether a complete snapshot is installed: Raft. */
+  /** Passes a complete snapshot to Raft, which decides whether to install it. */
   interface Installer {
     Future<Boolean> install(Loop caller, Message.InstallSnapshot snapshot);
   }
@@ -82,7 +88,7 @@ final class IncomingSnapshot implements SnapshotSink {
   public @Nullable Arriving begin(Loop caller, Header header) {
     offeredIndex = header.snapshot().metadata().last().index();
     Stream before = current;
-    // The sender may notice a broken stream first, so the one before need not be suspended yet.
+    // The sender may notice a broken stream first, so the previous stream may not be suspended yet.
     if (before != null && before.state != State.INSTALLING && before.load.isResumedBy(header)) {
       current = new Stream(caller, before.load, header.firstChunk());
       return current;
@@ -98,9 +104,10 @@ final class IncomingSnapshot implements SnapshotSink {
   }
 
   /**
-   * Hands over the engine of a complete and durable snapshot. On the transfer loop.
+   * Transfers ownership of the engine that holds a complete and durable snapshot. Must be called on
+   * the transfer loop.
    *
-   * @throws IOException when no such snapshot was received
+   * @throws IOException if no such snapshot has been received
    */
   StandbyEngine take(SnapshotMetadata metadata) throws IOException {
     Load load = loading;
@@ -114,25 +121,29 @@ final class IncomingSnapshot implements SnapshotSink {
   }
 
   /**
-   * Whether a snapshot is being loaded, or one was offered that is newer than a state. Any thread.
+   * Returns whether a snapshot is being loaded, or one newer than {@code appliedIndex} has been
+   * offered. May be called on any thread.
    */
   boolean isPending(long appliedIndex) {
     return loading != null || offeredIndex > appliedIndex;
   }
 
-  /** Whether a second engine is open. Any thread. */
+  /** Returns whether a second engine is open. May be called on any thread. */
   boolean isLoading() {
     return loading != null;
   }
 
-  /** Deletes the engine of a snapshot that has not been handed over. On the transfer loop. */
+  /**
+   * Deletes the engine of any snapshot that has not been {@linkplain #take taken}. Must be called
+   * on the transfer loop.
+   */
   void stop() {
     if (loading != null) {
       loading.delete();
     }
   }
 
-  /** One stream of a snapshot. Confined to the peer loop. */
+  /** One stream of a snapshot. Confined to the peer event loop. */
   private final class Stream implements Arriving {
     private final Loop caller;
     private final Load load;
@@ -157,8 +168,8 @@ final class IncomingSnapshot implements SnapshotSink {
     }
 
     /**
-     * On the transfer loop. The last chunk repeats it for each step of the verification, so that a
-     * stop need not wait.
+     * Loads a chunk on the transfer loop. For the last chunk, it reschedules itself for each
+     * verification step, so that shutdown does not have to wait.
      */
     private void advance(long number, byte[] bytes, Promise<Boolean> promise) {
       try {
@@ -171,7 +182,8 @@ final class IncomingSnapshot implements SnapshotSink {
       } catch (IOException | RuntimeException e) {
         LOG.warn("rejected the Raft snapshot at {}: {}", load.last(), e.getMessage());
         load.delete();
-        // Damage in what has arrived is no proof against the live store.
+        // Drop the cause, because corruption in the received data says nothing about the live
+        // store.
         promise.tryFail(StoreDamage.proofIn(e) == null ? e : new IOException(e.getMessage()));
       }
     }
@@ -212,13 +224,16 @@ final class IncomingSnapshot implements SnapshotSink {
     }
   }
 
-  /** The loading of one snapshot. Its mutable fields are confined to the transfer loop. */
+  /**
+   * The load of one snapshot, which may span several streams. Its mutable fields are confined to
+   * the transfer loop.
+   */
   private final class Load {
     private final Header header;
     private @Nullable StandbyEngine standby;
     private @Nullable TransferReader reader;
 
-    /** Present from the last chunk until the engine is verified. */
+    /** Non-null from the last chunk until the engine has been verified. */
     private @Nullable StoreVerifier verifier;
 
     private long loadedChunks;
@@ -238,7 +253,10 @@ final class IncomingSnapshot implements SnapshotSink {
       return next.transferId() == header.transferId() && next.snapshot().equals(header.snapshot());
     }
 
-    /** Loads a chunk, unless an earlier stream has brought it. Returns whether it is the last. */
+    /**
+     * Loads a chunk, unless an earlier stream has already delivered it. Returns whether it is the
+     * last chunk.
+     */
     boolean accept(long number, byte[] chunk) throws IOException {
       if (ended || number > loadedChunks) {
         throw new IOException("the chunks before chunk " + number + " are missing");
@@ -292,7 +310,7 @@ final class IncomingSnapshot implements SnapshotSink {
       durable = true;
     }
 
-    /** Verifies a part of the loaded engine, and returns whether there is more. */
+    /** Runs one step of verifying the loaded engine. Returns whether more steps remain. */
     boolean verifyStep() {
       if (verifier != null && !verifier.step()) {
         verifier.close();
@@ -301,7 +319,7 @@ final class IncomingSnapshot implements SnapshotSink {
       return verifier != null;
     }
 
-    /** Ends the load; returns its engine, if it still has one. */
+    /** Ends the load, and returns its engine if it still has one. */
     @Nullable StandbyEngine end() {
       StandbyEngine engine = standby;
       if (reader != null) {

@@ -3,7 +3,7 @@ package io.mooring.snapshot;
 import io.mooring.base.Histogram;
 import java.util.concurrent.TimeUnit;
 
-/** Times of received snapshots, for metrics. Any thread reads it. */
+/** Timings of received Raft snapshots, for metrics. Any thread may read it. */
 public final class InstallMeter {
 
   private static final long FIRST_SYNC_BOUND_NS = TimeUnit.MILLISECONDS.toNanos(1);

@@ -13,11 +13,12 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first part of a {@link StoreCopy}: the versions from below the compact revision.
+ * The first phase of a {@link StoreCopy}, which copies the versions below the compact revision.
  *
- * <p>A store that truncates its history has them by key, as seeds. Any other has left them where
- * they were written, so its copy gets them as puts, in the order of their revisions. As seeds, each
- * would be stored a second time when it is replaced, and the copy would outgrow the original.
+ * <p>A store that truncates its history keeps these versions by key, as seeds. Any other store
+ * leaves them where they were written, so its copy receives them as puts, in revision order. If
+ * they were copied as seeds, each would be stored a second time when it is overwritten, and the
+ * copy would outgrow the original.
  */
 final class OldVersions implements AutoCloseable {
 
@@ -30,13 +31,13 @@ final class OldVersions implements AutoCloseable {
   private final RevisionSorter keys;
   private byte[] fromKey = {};
 
-  /** Once all keys are found, it stands at the next one to copy. */
+  /** Positioned at the next key to copy. Null until all keys have been collected. */
   private RevisionSorter.@Nullable Cursor sorted;
 
   /**
-   * Prepares the steps.
+   * Prepares the phase.
    *
-   * @param directory for a temporary file, whose space the caller watches
+   * @param directory where to create a temporary file. The caller must monitor its free space
    */
   OldVersions(long compactRevision, boolean asSeeds, CopyTarget target, Path directory) {
     this.compactRevision = compactRevision;
@@ -45,7 +46,7 @@ final class OldVersions implements AutoCloseable {
     this.keys = new RevisionSorter(SORT_BYTES, directory, /* reservedDiskBytes= */ 0);
   }
 
-  /** Does a step, and returns whether another must follow. */
+  /** Runs one step. Returns whether more steps remain. */
   boolean step(Snapshot source) {
     if (compactRevision <= 1) {
       return false;

@@ -22,26 +22,32 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads this member's state in chunks, for another member.
+ * Reads this member's state in chunks, as a Raft snapshot for another member.
  *
- * <p>{@link ReadAhead} reads the records. A pin keeps the compacted revisions that it still has to
- * read. Each chunk extends the pin; when the receiver takes no chunk for {@link #PIN_NS},
+ * <p>{@link ReadAhead} reads the records, and a pin protects the compacted revisions that it still
+ * needs. Each chunk extends the pin. If the receiver requests no chunk for {@link #PIN_NS},
  * everything is released.
  *
- * <p>All transfers together read at a limited rate, which leaves disk and network to the clients.
+ * <p>All transfers share one rate limit, which leaves disk and network bandwidth for clients.
  */
 final class OutgoingSnapshot implements SnapshotSource {
 
   /**
-   * Time without a request for a chunk after which the snapshot is released. Far above the time
-   * after which the network gives up.
+   * A snapshot is released if no chunk is requested for this long, which is far longer than the
+   * network timeout.
    */
   static final long PIN_NS = TimeUnit.MINUTES.toNanos(10);
 
-  /** Unused time that later chunks may make up for; timers are coarser than one chunk. */
+  /**
+   * How much unused time later chunks may make up for, because timer resolution is coarser than the
+   * time per chunk.
+   */
   private static final long BURST_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** A shorter chunk counts as this much, since it may have passed thousands of keys. */
+  /**
+   * The minimum charge per chunk, because even a short chunk may have required scanning thousands
+   * of keys.
+   */
   private static final int MIN_CHARGED_BYTES = 64 << 10;
 
   private static final String OWNER = "transfer to a member";
@@ -54,7 +60,7 @@ final class OutgoingSnapshot implements SnapshotSource {
   private final Runnable onRefusal;
   private final MemoryAccount readAhead;
 
-  /** When the rate allows the next chunk of any transfer. The transfer loop's. */
+  /** When the rate limit allows the next chunk of any transfer. Confined to the transfer loop. */
   private long nextChunkNs;
 
   OutgoingSnapshot(
@@ -78,7 +84,7 @@ final class OutgoingSnapshot implements SnapshotSource {
     onRefusal.run();
   }
 
-  /** Charges a chunk to the rate, and returns how long it must wait. */
+  /** Charges a chunk to the rate limit, and returns how long it must wait. */
   private long delayNs(int chunkBytes) {
     long nowNs = work.nowNs();
     long waitNs = Math.max(-BURST_NS, nextChunkNs - nowNs);
@@ -111,7 +117,7 @@ final class OutgoingSnapshot implements SnapshotSource {
     }
     long oldestRevision = Math.max(1, view.compactRevision());
     Pin pin = apply.pins().tryPin(view.engine(), oldestRevision, OWNER, work.nowNs() + PIN_NS);
-    if (pin == null) { // a compaction has come in between
+    if (pin == null) { // a compaction intervened, so retry
       frozen.close();
       freeze(caller, promise);
     } else {
@@ -141,7 +147,7 @@ final class OutgoingSnapshot implements SnapshotSource {
           new SnapshotMetadata(
               new EntryId(view.appliedIndex(), view.appliedTerm()),
               new Configuration(members.voters(), List.of(), members.learners()));
-      // All data is sent, and a few bytes more with each record.
+      // A lower bound, because each record adds a few bytes to the data.
       this.leastBytes = frozen.snapshot().state().logicalBytes();
       this.ranges = new ReadAhead(work, readers, frozen.snapshot(), pin, readAhead);
       this.deadlineNs = work.nowNs() + PIN_NS;
@@ -208,7 +214,7 @@ final class OutgoingSnapshot implements SnapshotSource {
     private void checkDeadline() {
       long leftNs = deadlineNs - work.nowNs();
       if (leftNs <= 0) {
-        release(); // the next chunk fails
+        release(); // the next chunk request will fail
       } else if (!closed) {
         work.timer(leftNs, this::checkDeadline);
       }

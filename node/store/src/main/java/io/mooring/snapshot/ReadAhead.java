@@ -16,27 +16,28 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads several ranges of a state at the same time, and delivers their records in order.
+ * Reads several ranges of a state concurrently, and delivers their records in order.
  *
- * <p>Most of a store that is larger than the memory is on the disk, and keys that follow each other
- * lie anywhere in its files. One thread would wait for one page after the other, while a disk can
- * fetch many at once. The receiver still needs the order, since its engine appends what it loads.
+ * <p>If a store is larger than memory, most of it is on disk, and consecutive keys are scattered
+ * across its files. A single thread would wait for one page at a time, whereas a disk can fetch
+ * many in parallel. The receiver still needs the records in order, because its engine appends what
+ * it loads.
  *
  * <pre>
- *   delivered | #### | ##.. | ###. | #... | not begun
- *               ^ next      # read, and waiting in the heap
+ *   delivered | #### | ##.. | ###. | #... | not started
+ *               ^ next      # read, and buffered on the heap
  * </pre>
  *
- * <p>A transfer may take hours, but an engine snapshot that stays open for so long would keep the
- * engine from reusing its pages. Each read therefore opens one of its own, under the pin that
- * {@link RecordRange} demands. The pin follows the delivery. Confined to the transfer loop.
+ * <p>A transfer may take hours, and an engine snapshot that stayed open that long would prevent the
+ * engine from reusing pages. Each read therefore opens its own snapshot, under the pin that {@link
+ * RecordRange} requires. The pin advances as records are delivered. Confined to the transfer loop.
  */
 final class ReadAhead {
 
-  /** Size of a chunk; a longer record makes a longer chunk. */
+  /** The chunk size. A larger record results in a larger chunk. */
   static final int CHUNK_BYTES = 256 << 10;
 
-  /** Size at which a range should end. A store of 100 GB has ranges of some megabytes. */
+  /** The target size of a range. In a 100 GB store, ranges grow to several megabytes. */
   static final long RANGE_BYTES = 1 << 20;
 
   private final Loop work;
@@ -51,16 +52,17 @@ final class ReadAhead {
 
   private int readsInFlight;
 
-  /** Why nothing is delivered any more. */
+  /** Why delivery has stopped, or null while it continues. */
   private @Nullable Throwable ended;
 
   /**
-   * Divides a state; reading begins with the first call of {@link #next}.
+   * Splits a state into ranges. Reading starts with the first call to {@link #next}.
    *
    * @param readers runs tasks that wait for the disk
-   * @param pin holds the compact revision of the state; both belong to this object from now on
-   * @param memory counts the records that wait, in all transfers; each range may exceed its part by
-   *     one chunk
+   * @param pin pins the state's compact revision. This object takes ownership of both the pin and
+   *     {@code state}
+   * @param memory accounts for the buffered records of all transfers. Each range may exceed its
+   *     share by one chunk
    */
   ReadAhead(Loop work, Executor readers, Snapshot state, Pin pin, MemoryAccount memory) {
     this.work = work;
@@ -72,9 +74,10 @@ final class ReadAhead {
   }
 
   /**
-   * Delivers the records of the next chunk. To be called when the call before has completed.
+   * Returns the records for the next chunk. Must not be called until the previous call has
+   * completed.
    *
-   * @return null after the last records; fails after a fault of the engine, and after {@link #end}
+   * @return null after the last records; fails after an engine error or a call to {@link #end}
    */
   Future<@Nullable RecordBuffer> next() {
     if (ended != null) {
@@ -88,7 +91,7 @@ final class ReadAhead {
     return promise.future();
   }
 
-  /** Stops reading. What a read in progress uses is released when it has finished. */
+  /** Stops reading. A read in progress releases its resources when it finishes. */
   void end(Throwable reason) {
     if (ended != null) {
       return;
@@ -104,7 +107,10 @@ final class ReadAhead {
     }
   }
 
-  /** A read that is queued must still find its revisions. */
+  /**
+   * Releases the pin only once no read is in flight, because a queued read still needs its
+   * revisions.
+   */
   private void unpinIfIdle() {
     if (ended != null && readsInFlight == 0) {
       pin.close();
@@ -127,16 +133,19 @@ final class ReadAhead {
     }
   }
 
-  /** A range that has been begun and not delivered completely. */
+  /** A range that has been started but not fully delivered. */
   private final class Reading {
     private final RecordRange range;
     private final ArrayDeque<RecordBuffer> waiting = new ArrayDeque<>();
     private long waitingBytes;
 
-    /** The snapshot that the first range needs, until it has been read. */
+    /**
+     * For the first range, the original snapshot, which it needs until it has been read. Otherwise
+     * null.
+     */
     private @Nullable Snapshot own;
 
-    /** Whether a reader thread uses the range and its snapshot. */
+    /** Whether a reader thread is using the range and its snapshot. */
     private boolean inFlight;
 
     private boolean complete;
@@ -201,7 +210,7 @@ final class ReadAhead {
     private void finished(RecordBuffer records, boolean last) {
       complete = last;
       readEnded();
-      if (pin.broken()) { // a compaction may have removed what these records should contain
+      if (pin.broken()) { // compaction may have removed data that belongs in these records
         end(new CancellationException("the pin of the snapshot has expired"));
       } else if (ended == null) {
         waiting.add(records);

@@ -10,14 +10,17 @@ import io.vertx.core.Promise;
 import java.io.IOException;
 
 /**
- * Receives a snapshot for a member that has no usable store, and so no {@link SnapshotService}. It
- * is loaded and verified like any other. Works on the transfer loop.
+ * Receives a Raft snapshot for a member that has no usable store, and therefore no {@link
+ * SnapshotService}. The snapshot is loaded and verified like any other. Runs on the transfer loop.
  */
 public final class ReplacementStore {
 
-  /** Decides about a store that is complete, durable and closed, in the next engine directory. */
+  /**
+   * Decides whether to install the store in the next engine directory, which is complete, durable
+   * and closed.
+   */
   public interface Installer {
-    /** Returns false if the store is to be deleted, and another one received. Blocks. */
+    /** Returns false to delete the store and receive another one. Blocks. */
     boolean install(EntryId last);
   }
 
@@ -29,10 +32,10 @@ public final class ReplacementStore {
   private boolean stopped;
 
   /**
-   * Prepares to receive.
+   * Creates the receiver.
    *
-   * @param oldBytes size of the files that the new store replaces
-   * @param marginBytes free space that it must leave on the disk
+   * @param oldBytes the size of the files that the new store replaces
+   * @param marginBytes the disk space that the new store must leave free
    */
   public ReplacementStore(
       Loop work,
@@ -51,12 +54,12 @@ public final class ReplacementStore {
         new IncomingSnapshot(work, this::openStandby, space, this::received, new InstallMeter());
   }
 
-  /** Receives the snapshots of other members. */
+  /** Returns the sink that receives snapshots from other members. */
   public SnapshotSink sink() {
     return incoming;
   }
 
-  /** Deletes a store that is not complete, and refuses further ones. Any thread. */
+  /** Deletes any incomplete store, and rejects further snapshots. May be called on any thread. */
   public Future<Void> stop() {
     Promise<Void> done = work.promise();
     work.execute(
@@ -72,7 +75,7 @@ public final class ReplacementStore {
     if (stopped) {
       throw new IOException("this member no longer needs a replacement store");
     }
-    // The engine is closed before it is live, so it has no events for the member.
+    // The engine is closed before it goes live, so the member needs none of its events.
     return StandbyEngine.open(directories, opener, failure -> {}, leastBytes);
   }
 
@@ -93,7 +96,7 @@ public final class ReplacementStore {
     StandbyEngine next = incoming.take(metadata);
     try {
       next.engine().close();
-      stopped = true; // if the installer throws, the log may rely on this store already
+      stopped = true; // if the installer throws, the Raft log may already depend on this store
       stopped = installer.install(metadata.last());
       return stopped;
     } finally {

@@ -31,21 +31,21 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends and installs snapshots for Raft. Any thread may call it.
+ * Sends and installs Raft snapshots. May be called on any thread.
  *
- * <p>A snapshot is loaded into a new engine beside the live one while it arrives. To install it,
- * this service exchanges the two. The replaced engine stays open for {@link #RETIRED_ENGINE_NS},
- * for reads that still use an older view; then it is closed and its directory deleted. On a disk
- * that is nearly full it is deleted at once.
+ * <p>An incoming snapshot is loaded into a new engine alongside the live one as it arrives, and is
+ * installed by swapping the two. The replaced engine stays open for {@link #RETIRED_ENGINE_NS}, for
+ * reads that still use an older view. It is then closed, and its directory is deleted. If the disk
+ * is nearly full, that happens immediately.
  *
- * <p>{@link StoreRewriter} uses the same exchange to defragment the store.
+ * <p>{@link StoreRewriter} uses the same swap to defragment the store.
  */
 public final class SnapshotService implements SnapshotTransport {
 
-  /** Number of ranges that a transfer reads at the same time, each on a thread. */
+  /** The number of ranges that a transfer reads concurrently, each on its own thread. */
   public static final int PARALLEL_RANGES = 8;
 
-  /** Time for which a replaced engine can still be read. */
+  /** How long a replaced engine stays readable. */
   static final long RETIRED_ENGINE_NS = TimeUnit.SECONDS.toNanos(10);
 
   private final Loop work;
@@ -61,31 +61,33 @@ public final class SnapshotService implements SnapshotTransport {
   private final StoreRewriter rewriter;
   private final LongPredicate admitted;
 
-  /** From the start of an installation until the engine that it has replaced is deleted. */
+  /** True from the start of an installation until the replaced engine has been deleted. */
   private volatile boolean exchanging;
 
-  // The transfer loop's.
+  // Confined to the transfer loop.
   private MvccEngine live;
   private final List<StandbyEngine> retired = new ArrayList<>();
 
-  /** An engine with a loaded snapshot, or for a copy, until it is live. */
+  /** The engine that holds a loaded snapshot or a defragmentation copy, until it goes live. */
   private @Nullable StandbyEngine loaded;
 
-  /** The live engine, if a snapshot has brought it. */
+  /** The live engine, if it came from a snapshot or a copy. */
   private @Nullable StandbyEngine installed;
 
   private boolean stopped;
 
-  /** Opens engines of this member's kind. */
+  /** Opens engines of the type that this member uses. */
   public interface Opener {
-    /** Opens an engine in an empty directory, for about so many bytes of data. Blocks. */
+    /**
+     * Opens an engine in an empty directory, sized for about {@code storeBytes} of data. Blocks.
+     */
     MvccEngine open(Path directory, EngineListener listener, long storeBytes);
   }
 
-  /** Connects this service with the peer network and with Raft, which are created after it. */
+  /** Connects this service to the peer network and to Raft, both of which are created later. */
   public interface Carrier {
 
-    /** Sends a snapshot to a member, and informs Raft when the transfer has ended. */
+    /** Sends a snapshot to a member, and notifies Raft when the transfer ends. */
     void send(long memberId, long term, SnapshotSource source);
 
     /** Cancels all outgoing snapshots. */
@@ -96,21 +98,22 @@ public final class SnapshotService implements SnapshotTransport {
   }
 
   /**
-   * How snapshots leave this member.
+   * Settings for outgoing snapshots.
    *
-   * @param readers reads their ranges; never refuses a task
-   * @param bytesPerSecond the limit of all together; above 0
-   * @param readAhead counts what they have read and not sent
-   * @param admitted which members may get a snapshot for Raft; asked on the peer loop
+   * @param readers reads their ranges; must never reject a task
+   * @param bytesPerSecond the combined rate limit for all transfers; positive
+   * @param readAhead accounts for data that has been read but not yet sent
+   * @param admitted tests whether a member may be sent a Raft snapshot; called on the peer event
+   *     loop
    */
   public record Sending(
       Executor readers, long bytesPerSecond, MemoryAccount readAhead, LongPredicate admitted) {}
 
   /**
-   * Where a snapshot or a copy is loaded.
+   * Settings for loading a snapshot or a copy.
    *
-   * @param listener listener of the live engine, whichever that is
-   * @param marginBytes the free space that the new engine must leave on the disk
+   * @param listener the listener for whichever engine is live
+   * @param marginBytes the disk space that the new engine must leave free
    */
   public record Loading(
       EngineDirectories directories,
@@ -122,9 +125,9 @@ public final class SnapshotService implements SnapshotTransport {
   /**
    * Creates the service.
    *
-   * @param work the transfer loop; its tasks may block for long
+   * @param work the transfer loop, whose tasks may block for a long time
    * @param apply writes to the live engine
-   * @param verifyLive verifies this member's store, when a snapshot or a copy of it is refused
+   * @param verifyLive verifies this member's store after a snapshot or copy of it has been rejected
    */
   public SnapshotService(
       Loop work,
@@ -161,30 +164,30 @@ public final class SnapshotService implements SnapshotTransport {
   }
 
   /**
-   * Whether this member waits for a snapshot, loads one, or still has the engine that one replaced.
-   * Never blocks.
+   * Returns whether this member is waiting for a snapshot, is loading one, or has not yet deleted
+   * the engine that one replaced. Never blocks.
    */
   public boolean isReplacingState() {
-    // In this order: an installation sets the flag before it publishes its view.
+    // The order matters, because an installation sets the flag before it publishes its view.
     return incoming.isPending(apply.view().appliedIndex()) || exchanging;
   }
 
-  /** Returns the size of a second store on the heap, while a snapshot arrives. Never blocks. */
+  /** Returns the heap used by the second store while a snapshot is being received. Never blocks. */
   public long standbyHeapBytes() {
     return incoming.isLoading() ? space.loadedHeapBytes() : 0;
   }
 
-  /** Counters and times of installed snapshots, for metrics. */
+  /** Returns the metrics for installed snapshots. */
   public InstallMeter meter() {
     return meter;
   }
 
-  /** Provides snapshots of this member. */
+  /** Returns the source of this member's snapshots. */
   public SnapshotSource source() {
     return outgoing;
   }
 
-  /** Receives the snapshots of other members. */
+  /** Returns the sink that receives snapshots from other members. */
   public SnapshotSink sink() {
     return incoming;
   }
@@ -258,7 +261,8 @@ public final class SnapshotService implements SnapshotTransport {
     } catch (IOException | RuntimeException e) {
       next.delete();
       if (StoreDamage.proofIn(e) != null) {
-        throw new IOException(e.getMessage()); // without the cause: the live store is not affected
+        throw new IOException(
+            e.getMessage()); // omit the cause, because the live store is not affected
       }
       throw e;
     }
@@ -299,7 +303,7 @@ public final class SnapshotService implements SnapshotTransport {
     installed = next;
   }
 
-  /** Defragments this member's store. */
+  /** Returns the component that defragments this member's store. */
   public StoreRewriter rewriter() {
     return rewriter;
   }
@@ -325,7 +329,9 @@ public final class SnapshotService implements SnapshotTransport {
     return next;
   }
 
-  /** Makes a copy the live engine if it has replaced one, and otherwise deletes it. */
+  /**
+   * Makes a copy the live engine if {@code replaced} is non-null, and otherwise deletes the copy.
+   */
   void endCopy(StandbyEngine copy, @Nullable StandbyEngine replaced) {
     loaded = null;
     if (replaced == null) {
@@ -339,8 +345,8 @@ public final class SnapshotService implements SnapshotTransport {
   }
 
   /**
-   * Closes every engine but the live one and ends a load in progress. To be called after the
-   * machine has stopped.
+   * Closes every engine except the live one, and aborts any load in progress. Must be called after
+   * the state machine has stopped.
    */
   public Future<Void> stop(Loop caller) {
     rewriter.cancel();
@@ -350,12 +356,15 @@ public final class SnapshotService implements SnapshotTransport {
           closeStandbyEngines();
           promise.tryComplete();
         };
-    // A step of a copy may still be running on the delete loop.
+    // A copy step may still be running on the delete thread.
     apply.deleteLoop().execute(() -> work.execute(close));
     return promise.future();
   }
 
-  /** Closes all engines, the live one too. After a fatal fault, once their threads have ended. */
+  /**
+   * Closes all engines, including the live one. Called after a fatal error, once the threads that
+   * use them have exited.
+   */
   public void abandon() {
     try {
       closeStandbyEngines();
@@ -369,7 +378,7 @@ public final class SnapshotService implements SnapshotTransport {
     incoming.stop();
     List.copyOf(retired).forEach(this::deleteRetired);
     if (loaded != null) {
-      loaded.engine().close(); // the next start decides whether to use or to delete it
+      loaded.engine().close(); // the next startup decides whether to use it or delete it
     }
   }
 

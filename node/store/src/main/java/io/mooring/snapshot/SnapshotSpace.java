@@ -9,56 +9,62 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether disk and heap can hold a received snapshot beside the live engine. A member that
- * lacks the space, as {@link StandbySpace} counts it, stays behind and lets the others go on.
+ * Decides whether the disk and heap can hold a received Raft snapshot alongside the live engine. A
+ * member without enough space, as computed by {@link StandbySpace}, stays behind while the others
+ * continue.
  *
- * <p>The sender knows only the size of keys and values, and an engine may need several times that.
- * A load that runs out of space shows how much is too little. Further snapshots are refused at
- * their first chunk until there is clearly more, so that the leader does not send its state in
- * vain.
+ * <p>The sender knows only the size of the keys and values, and an engine may need several times
+ * that. A load that runs out of space therefore establishes a lower bound. Later snapshots are
+ * rejected at their first chunk until there is clearly more space, so that the leader does not send
+ * its state in vain.
  *
- * <p>Confined to the transfer loop; blocks.
+ * <p>Confined to the transfer loop. Its methods block.
  */
 final class SnapshotSpace {
 
-  /** After this time a load is tried again anyway: another program may have taken the space. */
+  /**
+   * After this long, a load is retried regardless, because another process may have been using the
+   * space.
+   */
   static final long RETRY_NS = TimeUnit.MINUTES.toNanos(10);
 
-  /** By this factor the space must have grown, or the state shrunk, for an earlier attempt. */
+  /** To retry sooner, the free space must have grown, or the state shrunk, by this factor. */
   private static final double RETRY_FACTOR = 1.125;
 
   private static final long MEBIBYTE = 1L << 20;
 
-  /** The heap that one batch of a load takes, with the smallest keys. */
+  /** The heap used by one load batch in the worst case, which is with the smallest keys. */
   private static final long BATCH_HEAP_BYTES = 10 * MEBIBYTE;
 
   private final Loop work;
   private final StandbySpace space;
   private final LongSupplier liveHeapBytes;
 
-  /** What the current load has on the heap. Read by any thread. */
+  /** The current load's heap usage. May be read by any thread. */
   private volatile long loadedHeapBytes;
 
-  /** Keys and values of the current load. */
+  /** The size of the current load's keys and values. */
   private long admittedBytes;
 
-  /** Heap for each byte of them in the last load that did not fit it; 0 for none. */
+  /**
+   * Heap bytes per byte of keys and values in the last load that ran out of heap, or 0 if none has.
+   */
   private double failedHeapRatio;
 
-  /** Space for each byte of keys and values when the current load began. */
+  /** Usable disk bytes per byte of keys and values when the current load began. */
   private double admittedRatio;
 
-  /** That ratio of the last load that ran out of space; 0 for none. */
+  /** The {@link #admittedRatio} of the last load that ran out of disk space, or 0 if none has. */
   private double failedRatio;
 
   private long failedNs;
 
   /**
-   * Creates the accounts of a member.
+   * Creates the space check for a member.
    *
-   * @param liveBytes size of the live engine's files
-   * @param marginBytes free space with which the disk does not count as full
-   * @param liveHeapBytes size of the live store, if that is on the heap
+   * @param liveBytes the size of the live engine's files
+   * @param marginBytes the free space below which the disk counts as full
+   * @param liveHeapBytes the size of the live store, if it is on the heap
    */
   SnapshotSpace(
       Loop work,
@@ -74,8 +80,8 @@ final class SnapshotSpace {
   /**
    * Admits a load.
    *
-   * @param leastBytes size of its keys and values
-   * @throws IOException when it cannot fit
+   * @param leastBytes the size of its keys and values
+   * @throws IOException if it cannot fit
    */
   void admit(long leastBytes) throws IOException {
     long usableBytes = space.usableBytes();
@@ -95,10 +101,10 @@ final class SnapshotSpace {
   }
 
   /**
-   * Checks the space after a chunk.
+   * Checks the available space after a chunk.
    *
-   * @param durable whether the engine has written all of the snapshot
-   * @throws IOException when the load must be given up
+   * @param durable whether the engine has written the whole snapshot
+   * @throws IOException if the load must be aborted
    */
   void check(MvccEngine loading, boolean durable) throws IOException {
     if (loading.heapResident()) {
@@ -112,7 +118,10 @@ final class SnapshotSpace {
     }
   }
 
-  /** The engine counts a batch only at its commit, so one more must fit. */
+  /**
+   * Returns whether a load fits in the heap. Leaves room for the live store, or at least for one
+   * more batch, because the engine does not count a batch until it is committed.
+   */
   private boolean heapHolds(long loadBytes) {
     long maxBytes = HeapLimit.PROCESS.maxBytes();
     return loadBytes + Math.max(liveHeapBytes.getAsLong(), Math.min(BATCH_HEAP_BYTES, maxBytes / 4))
@@ -135,12 +144,18 @@ final class SnapshotSpace {
             + HeapLimit.PROCESS.exceededBy(loadBytes + liveHeapBytes.getAsLong()).getMessage());
   }
 
-  /** Returns the heap of the current load, if its engine keeps the store there. Any thread. */
+  /**
+   * Returns the current load's heap usage, if its engine keeps the store on the heap. May be called
+   * on any thread.
+   */
   long loadedHeapBytes() {
     return loadedHeapBytes;
   }
 
-  /** Records that the current load has run out of space, and returns the reason to give it up. */
+  /**
+   * Records that the current load has run out of disk space, and returns the exception that aborts
+   * it.
+   */
   IOException exhausted(@Nullable String detail) {
     failedRatio = admittedRatio;
     failedNs = work.nowNs();
@@ -151,7 +166,7 @@ final class SnapshotSpace {
     return space;
   }
 
-  /** Whether the disk counts as full for as long as it holds a replaced engine. */
+  /** Returns whether the disk counts as full until the replaced engine is deleted. */
   boolean isShort(MvccEngine live) throws IOException {
     return space.isShort(live);
   }

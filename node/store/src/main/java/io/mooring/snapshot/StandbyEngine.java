@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An engine beside the live one, with its directory: it loads a snapshot, or a snapshot has
- * replaced it. Confined to the transfer loop; blocks.
+ * An engine other than the live one, together with its directory. It is either loading a Raft
+ * snapshot, or has been replaced by one. Confined to the transfer loop. Its methods block.
  */
 final class StandbyEngine {
 
@@ -30,9 +30,9 @@ final class StandbyEngine {
   }
 
   /**
-   * Opens an empty engine in the next directory.
+   * Opens an empty engine in the next engine directory.
    *
-   * @param member gets the engine's events once it is live
+   * @param member receives the engine's events once it is live
    */
   static StandbyEngine open(
       EngineDirectories directories,
@@ -60,9 +60,10 @@ final class StandbyEngine {
   }
 
   /**
-   * Makes this engine, which has been announced, the live one on the disk.
+   * Records on disk that this engine is now the live one. It must already have been {@linkplain
+   * EngineDirectories#announce announced}.
    *
-   * @return the engine that was live, with its directory
+   * @return the previously live engine, with its directory
    */
   StandbyEngine replace(MvccEngine live) throws IOException {
     StandbyEngine replaced = new StandbyEngine(directories, directories.live(), live, listener);
@@ -71,7 +72,7 @@ final class StandbyEngine {
     return replaced;
   }
 
-  /** Ends the events of this engine, which another one has replaced. */
+  /** Stops forwarding this engine's events, because it has been replaced. */
   void retire() {
     listener.retire();
   }

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards the events of an engine to the member once the engine is live. A fault before that ends
- * only its loading or verification, not the member.
+ * Forwards an engine's events to the member once the engine is live. A failure before that aborts
+ * only its load or verification, and does not stop the member.
  */
 public final class StandbyListener implements EngineListener {
   private final EngineListener member;
@@ -18,13 +18,13 @@ public final class StandbyListener implements EngineListener {
     this.member = member;
   }
 
-  /** Begins to forward, with the fault that has occurred so far. */
+  /** Starts forwarding, beginning with any failure that has already occurred. */
   public void becomeLive() {
     live = true;
     reportFailure();
   }
 
-  /** Stops forwarding: damage in an engine that was replaced says nothing about the live one. */
+  /** Stops forwarding, because corruption in a replaced engine says nothing about the live one. */
   void retire() {
     live = false;
   }

@@ -5,23 +5,23 @@ import java.io.IOException;
 import java.util.function.LongSupplier;
 
 /**
- * The disk space for a store that is loaded beside the live one, and then replaces it. The member
- * must neither fill its disk, nor switch to a store with which it would raise the alarm NOSPACE. So
- * a load leaves
+ * Computes the disk space available for a store that is loaded alongside the live one and then
+ * replaces it. The member must neither fill its disk, nor switch to a store that would raise a
+ * NOSPACE alarm. A load must therefore leave free:
  *
  * <ul>
- *   <li>a part of the margin free at all times, for the log;
- *   <li>the whole margin free once the live engine is deleted.
+ *   <li>a fraction of the margin at all times, for the Raft log;
+ *   <li>the whole margin once the live engine has been deleted.
  * </ul>
  *
  * <p>All methods block.
  *
- * @param liveBytes size of the live engine's files
- * @param marginBytes free space with which the disk does not count as full
+ * @param liveBytes the size of the live engine's files
+ * @param marginBytes the free space below which the disk counts as full
  */
 public record StandbySpace(Disk disk, LongSupplier liveBytes, LongSupplier marginBytes) {
 
-  /** The margin divided by this stays free during a load. */
+  /** The margin divided by this number stays free during a load. */
   private static final int RESERVE_PART = 5;
 
   /** The disk that holds both stores. */
@@ -29,7 +29,7 @@ public record StandbySpace(Disk disk, LongSupplier liveBytes, LongSupplier margi
     long freeBytes() throws IOException;
   }
 
-  /** Returns what a load may still write. */
+  /** Returns how many more bytes a load may write. */
   public long usableBytes() throws IOException {
     long freeBytes = disk.freeBytes();
     long reserveBytes = marginBytes.getAsLong() / RESERVE_PART;
@@ -37,15 +37,15 @@ public record StandbySpace(Disk disk, LongSupplier liveBytes, LongSupplier margi
   }
 
   /**
-   * Returns whether the disk holds what an engine has loaded so far.
+   * Returns whether the disk has room for what an engine has loaded so far.
    *
-   * @param durable whether the engine has written all of its store
+   * @param durable whether the engine has written its whole store
    */
   public boolean holds(MvccEngine loading, boolean durable) throws IOException {
     if (covers(loading, durable)) {
       return true;
     }
-    // An engine counts what it has not written yet at several times its raw size.
+    // An engine estimates unwritten data at several times its raw size, so sync and check again.
     loading.sync();
     return covers(loading, durable);
   }
@@ -55,12 +55,12 @@ public record StandbySpace(Disk disk, LongSupplier liveBytes, LongSupplier margi
     return leftBytes >= loading.stats().diskGrowthBytes();
   }
 
-  /** Whether the disk counts as full for as long as it holds a replaced engine. */
+  /** Returns whether the disk counts as full until the replaced engine is deleted. */
   boolean isShort(MvccEngine live) throws IOException {
     return disk.freeBytes() - live.stats().diskGrowthBytes() < marginBytes.getAsLong();
   }
 
-  /** What is free above the margin once the live engine is deleted. */
+  /** Returns the free space in excess of the margin once the live engine has been deleted. */
   private long aboveMarginBytes(long freeBytes) {
     long bytes = freeBytes - marginBytes.getAsLong();
     return bytes + Math.min(liveBytes.getAsLong(), Long.MAX_VALUE - Math.max(0, bytes));

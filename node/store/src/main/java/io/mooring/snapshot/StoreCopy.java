@@ -19,11 +19,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies a store that is in use into an empty engine beside it. Each step reads the newest state,
- * under a pin, so the copy follows the writes until it has caught up. Only {@link #finish} needs
- * the store to stand still.
+ * Copies a live store into an empty engine alongside it. Each step reads the latest state under a
+ * pin, so the copy follows ongoing writes until it has caught up. Only {@link #finish} requires
+ * writes to be paused.
  *
- * <p>One thread at a time; blocks.
+ * <p>Only one thread may use it at a time. Its methods block.
  */
 final class StoreCopy implements AutoCloseable {
 
@@ -32,12 +32,12 @@ final class StoreCopy implements AutoCloseable {
 
   private enum Phase {
     OLD_VERSIONS,
-    /** Follows the history to its end, and copies the small tables there. */
+    /** Replays the history to its end, and then copies the small tables. */
     HISTORY,
     VERIFICATION,
-    /** Copies the changes and table rows that were written during the verification. */
+    /** Copies the changes and table rows that were written during verification. */
     CATCH_UP,
-    /** Copies the changes since the catch-up, so that few are left for the pause. */
+    /** Copies the changes made since the catch-up, so that few remain for the write pause. */
     LAST_CHANGES,
     READY
   }
@@ -52,15 +52,15 @@ final class StoreCopy implements AutoCloseable {
   private Phase phase = Phase.OLD_VERSIONS;
   private @Nullable StoreVerifier verifier;
 
-  /** The first revision whose changes the copy lacks. */
+  /** The first revision whose changes have not been copied. */
   private long nextRevision;
 
   private boolean atLargeRevision;
 
   /**
-   * Pins the history of a store.
+   * Pins the source store's history.
    *
-   * @param directory for a temporary file
+   * @param directory where to create a temporary file
    */
   StoreCopy(
       MvccEngine from,
@@ -74,7 +74,7 @@ final class StoreCopy implements AutoCloseable {
     this.space = space;
     this.nowNs = nowNs;
     PinRegistry.Pin first = null;
-    while (first == null) { // a compaction may come in between
+    while (first == null) { // retry if a compaction intervenes
       nextRevision = Math.max(1, from.state().compactRevision());
       first = pins.tryPin(from, nextRevision, "defragmentation", deadlineNs());
     }
@@ -89,9 +89,9 @@ final class StoreCopy implements AutoCloseable {
   }
 
   /**
-   * Checks that the disk has space for the keys and values of a store, at least.
+   * Checks that the disk has room for at least the store's keys and values.
    *
-   * @throws EngineException of kind {@code FULL} if not
+   * @throws EngineException of kind {@code FULL} if it does not
    */
   static void admit(MvccEngine from, StandbySpace space) throws IOException {
     long missingBytes = from.state().logicalBytes() - space.usableBytes();
@@ -101,7 +101,7 @@ final class StoreCopy implements AutoCloseable {
   }
 
   /**
-   * Does a step, and returns whether another must come before {@link #finish}.
+   * Runs one step. Returns whether more steps are needed before {@link #finish}.
    *
    * @throws EngineException of kind {@code FULL} if the copy does not fit
    */
@@ -119,7 +119,10 @@ final class StoreCopy implements AutoCloseable {
     return phase != Phase.READY;
   }
 
-  /** Makes the copy equal to the store, and durable. Nothing may write to the store meanwhile. */
+  /**
+   * Makes the copy identical to the store, and durable. Nothing may write to the store during this
+   * call.
+   */
   void finish() throws IOException {
     while (readChanges(this::copyState)) {
       checkSpace(/* durable= */ false);
@@ -137,7 +140,11 @@ final class StoreCopy implements AutoCloseable {
     return atLargeRevision;
   }
 
-  /** An engine keeps a whole revision on the heap until it has merged it. */
+  /**
+   * Runs a step that copies changes. For a large revision, it first makes the source merge its rows
+   * and afterward the copy, because an engine keeps a whole revision on the heap until it has
+   * merged it.
+   */
   private boolean readChanges(Predicate<Snapshot> part) {
     if (!atLargeRevision) {
       return read(part);
@@ -149,7 +156,10 @@ final class StoreCopy implements AutoCloseable {
     return more;
   }
 
-  /** Without its pin a read may have missed anything, so neither result nor failure counts. */
+  /**
+   * Runs a step on a new snapshot. If the pin has broken, the read may have missed anything, so
+   * both its result and its failure are discarded.
+   */
   private boolean read(Predicate<Snapshot> part) {
     try (Snapshot source = from.snapshot()) {
       checkPin();
@@ -170,7 +180,10 @@ final class StoreCopy implements AutoCloseable {
     }
   }
 
-  /** Like the other parts, it returns whether there is more to do. */
+  /**
+   * Copies the next changes and, once it has caught up, the rest of the state. Returns whether more
+   * work remains.
+   */
   private boolean copyState(Snapshot source) {
     boolean more = copyChanges(source);
     if (!more) {
@@ -191,7 +204,9 @@ final class StoreCopy implements AutoCloseable {
     return throughRevision < state.revision();
   }
 
-  /** Adds whole revisions to the batch, and returns the last one, or {@link #LARGE_REVISION}. */
+  /**
+   * Adds whole revisions to the batch. Returns the last revision added, or {@link #LARGE_REVISION}.
+   */
   private long fillBatch(Snapshot source) {
     long newest = source.state().revision();
     long main = nextRevision;
@@ -224,7 +239,10 @@ final class StoreCopy implements AutoCloseable {
     }
   }
 
-  /** Completes the engine's background work, which decides its size and would prolong the pause. */
+  /**
+   * Finishes the copy's background work, which determines its final size and would otherwise
+   * lengthen the write pause.
+   */
   private Phase settle(Phase next) {
     to.defragment();
     return next;

@@ -17,19 +17,24 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Defragments the store by replacing the live engine with a {@link StoreCopy}. {@link
- * SnapshotService} owns the engines. Any thread may call it; the work runs on the transfer loop.
+ * SnapshotService} owns the engines. May be called on any thread; the work runs on the transfer
+ * loop.
  */
 public final class StoreRewriter {
 
   /**
-   * How long a replaced engine stays readable. The caller waits for its space; a pin extends it.
+   * How long a replaced engine stays readable, unless it is pinned. It is short because the caller
+   * is waiting for the disk space.
    */
   private static final long COPIED_ENGINE_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** How often a replaced engine is checked for pins, and a caller for its deletion. */
+  /** The polling interval for a replaced engine's pins, and for its deletion. */
   private static final long RETIRED_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** A caller does not wait for a backup that still reads the replaced engine. */
+  /**
+   * Limits the wait for deletion, so that the caller does not wait for a backup that is still
+   * reading the replaced engine.
+   */
   private static final long DELETION_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
 
   private static final Logger LOG = LoggerFactory.getLogger(StoreRewriter.class);
@@ -58,11 +63,12 @@ public final class StoreRewriter {
   }
 
   /**
-   * Replaces the live engine with a copy, which has no free pages. The member serves meanwhile, but
-   * refuses snapshots.
+   * Replaces the live engine with a copy that has no free pages. Meanwhile, the member keeps
+   * serving but rejects Raft snapshots.
    *
-   * @return fails with an {@link EngineException}, and the store is then unchanged: {@code FULL}
-   *     without space for the copy, {@code CLOSED} beside a snapshot or another copy
+   * @return on failure, an {@link EngineException}, and the store is unchanged. Its kind is {@code
+   *     FULL} if there is no space for the copy, or {@code CLOSED} if a snapshot or another copy is
+   *     in progress
    */
   public Future<Void> rewrite(Loop caller) {
     Promise<Void> promise = caller.promise();
@@ -78,12 +84,17 @@ public final class StoreRewriter {
     }
   }
 
-  /** Makes {@link #rewrite} give up, now and later, so that a stop need not wait for it. */
+  /**
+   * Aborts the current {@link #rewrite} and all later ones, so that shutdown does not have to wait.
+   */
   public void cancel() {
     cancelled = true;
   }
 
-  /** Completes when the replaced engines are deleted, unless a long read still needs one. */
+  /**
+   * Completes once the replaced engines have been deleted, or after a timeout if a long read still
+   * needs one.
+   */
   public Future<Void> retiredDeleted(Loop caller) {
     Promise<Void> promise = caller.promise();
     work.execute(() -> awaitDeletion(promise, work.nowNs() + DELETION_WAIT_NS));
@@ -98,7 +109,10 @@ public final class StoreRewriter {
     }
   }
 
-  /** One change to a copy. The transfer loop makes it, and the apply loop adds the last changes. */
+  /**
+   * One switch to a copy. The transfer loop builds the copy, and the apply thread adds the final
+   * changes.
+   */
   private final class Rewrite {
     private final Promise<Void> promise;
     private final StandbyEngine next;
@@ -107,7 +121,7 @@ public final class StoreRewriter {
 
     private long pauseNs;
 
-    // Neither is set if the copy has turned out no smaller.
+    // Both stay null if the copy turns out to be no smaller.
     private @Nullable StandbyEngine replaced;
     private @Nullable Exception failure;
 
@@ -124,7 +138,10 @@ public final class StoreRewriter {
               work::nowNs);
     }
 
-    /** Each step is a task, so that snapshots for other members continue. */
+    /**
+     * Runs each step as a separate task, so that Raft snapshots for other members can make
+     * progress.
+     */
     void scheduleStep() {
       (copy.isAtLargeRevision() ? apply.deleteLoop() : work).execute(this::step);
     }
@@ -145,7 +162,7 @@ public final class StoreRewriter {
       }
     }
 
-    /** Returns the engine to go on with. On the apply loop. */
+    /** Finishes the copy, and returns the engine to continue with. Runs on the apply thread. */
     private MvccEngine change(MvccEngine from) {
       long pausedNs = work.nowNs();
       try {
@@ -169,7 +186,7 @@ public final class StoreRewriter {
         pauseNs = work.nowNs() - pausedNs;
         return next.engine();
       } catch (IOException e) {
-        throw new UncheckedIOException(e); // only a start can tell which store is the live one
+        throw new UncheckedIOException(e); // only a restart can determine which store is live
       }
     }
 
@@ -194,7 +211,10 @@ public final class StoreRewriter {
     }
   }
 
-  /** Damage may be in either store, so it is no proof against the live one, which is verified. */
+  /**
+   * Fails a rewrite. Corruption may be in either store, so it triggers a verification of the live
+   * store instead of being attributed to it.
+   */
   private void failRewrite(Promise<Void> promise, Exception cause) {
     LOG.warn("defragmentation failed: {}", cause.getMessage());
     if (StoreDamage.proofIn(cause) != null) {
@@ -212,7 +232,10 @@ public final class StoreRewriter {
                 null));
   }
 
-  /** A backup or a snapshot that reads a copied engine may go on, as long as the disk allows it. */
+  /**
+   * Lets a backup or Raft snapshot keep reading the replaced engine, for as long as disk space
+   * allows.
+   */
   private void deleteWhenUnpinned(StandbyEngine old) {
     if (engines.retired().contains(old)
         && apply.pins().isPinned(old.engine())

@@ -1,12 +1,12 @@
 /**
- * Transfers the whole state of one member to another: the sender reads a snapshot in chunks, the
- * receiver loads them into a new engine and replaces its live engine with that one. {@code raft}
- * decides when this happens, and {@code peer} carries the chunks.
+ * Raft snapshots, which transfer one member's whole state to another. The sender reads its state in
+ * chunks, and the receiver loads them into a new engine, which then replaces its live engine. Start
+ * with {@link io.mooring.snapshot.SnapshotService}. The {@code raft} package decides when a
+ * transfer happens, and {@code peer} carries the chunks.
  *
- * <p>All work that may block runs on the transfer loop, a thread of its own.
+ * <p>All work that may block runs on the transfer loop, which is a dedicated thread.
  *
- * <p>Nothing here changes the live state before a received snapshot is complete, loaded and
- * durable.
+ * <p>Nothing here changes the live state until a received snapshot is complete, loaded and durable.
  *
  * <p>Internal: not a supported API.
  */

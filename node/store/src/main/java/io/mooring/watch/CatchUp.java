@@ -18,30 +18,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the unsynced watchers of a hub to its revision. Watchers at similar positions form a
+ * Brings a hub's unsynced watchers up to the hub's revision. Watchers at similar positions form a
  * {@link Group} and share each read: a reader scans a slice of history for the union of their key
  * ranges, and a {@link Delivery} distributes the events.
  *
- * <p>Reads alternate between the group furthest behind, which merges with every group that it
- * reaches, and the group closest to the hub, so that a watcher a little behind does not wait for
- * one far behind. The idle groups are therefore ordered by position. The number of concurrent reads
- * is limited; when all readers are busy, the read is tried again after {@link #RETRY_NS}.
+ * <p>Reads alternate between the group that is furthest behind, which merges with every group that
+ * it reaches, and the group closest to the hub. This keeps a watcher that is slightly behind from
+ * waiting for one that is far behind, and is why idle groups are ordered by position. The number of
+ * concurrent reads is limited. If all readers are busy, a read is retried after {@link #RETRY_NS}.
  *
- * <p>A revision that is too large for a slice is only measured for the group. The watchers that
- * want some of it leave, and each gets its share as a {@link LargeResponse}.
+ * <p>If a revision is too large for a slice, the group only measures it. The watchers that want any
+ * of its events leave the group, and each receives its share as a {@link LargeResponse}.
  *
- * <p>Confined to the hub's loop; only the reads run on other threads.
+ * <p>Confined to the hub's event loop. Only the reads run on other threads.
  */
 final class CatchUp {
 
   private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
 
-  /** Delay before a read that failed, or found all readers busy, is tried again. */
+  /** The delay before retrying a read that failed or found all readers busy. */
   static final long RETRY_NS = 10_000_000;
 
   /**
-   * Sets the pause of a group: if writers make one revision for every 200 that a slice reads in the
-   * same time, the pause is as long as the slice took.
+   * Scales a group's pause between slices. If writers add one revision for every 200 that a slice
+   * reads in the same time, the pause lasts as long as the slice took.
    */
   private static final int PAUSE_FACTOR = 200;
 
@@ -54,7 +54,7 @@ final class CatchUp {
   private final ReaderPool readers;
   private final CatchUpPin pin;
 
-  /** Groups without a read or delivery in progress, by the revision that they need next. */
+  /** The groups with no read or delivery in progress, keyed by the next revision that they need. */
   private final TreeMap<Long, Group> idle = new TreeMap<>();
 
   private final List<Group> busy = new ArrayList<>();
@@ -69,9 +69,9 @@ final class CatchUp {
   }
 
   /**
-   * Unsynced watchers at similar positions, which share their reads. Each member needs the events
-   * since the group's position, or since its own {@link Watcher#minRevision} if that is higher. Two
-   * groups can therefore always merge at the lower of their positions.
+   * Unsynced watchers at similar positions, which share their reads. Each watcher needs the events
+   * starting at the group's position, or at its own {@link Watcher#minRevision} if that is higher.
+   * Two groups can therefore always merge at the lower of their positions.
    */
   static final class Group {
 
@@ -80,13 +80,16 @@ final class CatchUp {
     private int prevKvCount;
     private @Nullable RangeUnion interest;
 
-    /** When the current slice was begun. */
+    /** When the current slice was started. */
     private long beganNs;
 
     /** The hub's revision at that time. */
     private long beganRevision;
 
-    /** Both of these for the slice before; writes come in bursts, which one slice may miss. */
+    /**
+     * The same two values for the previous slice. The write rate is measured over both slices,
+     * because one slice may miss a burst of writes.
+     */
     private long earlierNs;
 
     private long earlierRevision;
@@ -95,7 +98,7 @@ final class CatchUp {
       this.nextRevision = nextRevision;
     }
 
-    /** First revision of the group's next slice. */
+    /** Returns the first revision of the group's next slice. */
     long nextRevision() {
       return nextRevision;
     }
@@ -114,14 +117,18 @@ final class CatchUp {
       interest = null;
     }
 
-    /** Removes a member; the caller sets the watcher's next state. */
+    /** Removes a watcher. The caller must set its next state. */
     void remove(Watcher watcher) {
       members.remove(watcher.treeEntry());
       prevKvCount -= watcher.spec().prevKv() ? 1 : 0;
-      // The union stays: one that is too wide costs a copy, one too narrow would lose an event.
+      // Keep the union as is. One that is too wide only costs a copy, whereas one that is too
+      // narrow would lose an event.
     }
 
-    /** Returns the union of the members' key ranges; it may include ranges of former members. */
+    /**
+     * Returns the union of the watchers' key ranges, which may still include the ranges of removed
+     * watchers.
+     */
     RangeUnion interest() {
       if (interest == null) {
         interest = new RangeUnion(members.ranges());
@@ -130,7 +137,9 @@ final class CatchUp {
     }
   }
 
-  /** Adds a watcher that needs events up to the hub's revision, and that is in no tree. */
+  /**
+   * Adds a watcher that needs events at or below the hub's revision. It must not be in any tree.
+   */
   void add(Watcher watcher) {
     Check.that(
         watcher.minRevision() <= hub.revision(),
@@ -178,7 +187,7 @@ final class CatchUp {
     group.beganRevision = hub.revision();
     Slice recent = recentSlice(group);
     if (recent != null) {
-      // In its own turn, because the end of a delivery starts the next one.
+      // Use a separate task, because the end of one delivery starts the next.
       hub.loop().execute(() -> new Delivery(group, recent).run());
       return;
     }
@@ -194,9 +203,9 @@ final class CatchUp {
   }
 
   /**
-   * Returns the events that follow a group's position, if the hub still has them in memory.
+   * Returns the events starting at a group's position, if the hub still has them in memory.
    *
-   * @return null when they must be read from the engine
+   * @return null if they must be read from the engine
    */
   private @Nullable Slice recentSlice(Group group) {
     RecentEvents recent = hub.recentEvents();
@@ -218,7 +227,7 @@ final class CatchUp {
       hub.loop().execute(() -> new Delivery(group, slice).run());
     } catch (Throwable fault) {
       readers.failed(reader.engine(), fault);
-      // After any fault, even an Error, the group must become idle again.
+      // The group must become idle again after any failure, even an Error.
       hub.loop().execute(() -> readFailed(group, fault));
     }
   }
@@ -235,9 +244,9 @@ final class CatchUp {
   }
 
   /**
-   * Leaves the processor to writers before a group reads its next slice, the longer the busier they
-   * are; a few writes cause no pause. The pause ends when they have written two thirds as many
-   * revisions as the slice had, so the group still gains on them.
+   * Yields the CPU to writers before a group reads its next slice. The pause grows with the write
+   * rate, and a few writes cause none. It ends early once the writers have added two thirds as many
+   * revisions as the slice covered, so the group still gains on them.
    */
   private void yieldToWriters(Group group, Slice slice) {
     long nowNs = hub.loop().nowNs();
@@ -251,7 +260,7 @@ final class CatchUp {
   }
 
   private void pause(Group group, long untilNs, long untilRevision) {
-    // A group that pauses stays busy, and must not keep idle groups from their reads.
+    // A paused group counts as busy, so stop pausing if an idle group is waiting for a read.
     if (untilNs - hub.loop().nowNs() < PAUSE_STEP_NS
         || hub.revision() >= untilRevision
         || !idle.isEmpty()) {
@@ -261,13 +270,13 @@ final class CatchUp {
     }
   }
 
-  /** Ends a delivery whose group is still behind the hub, or empty. */
+  /** Ends the delivery for a group that is still behind the hub, or is empty. */
   private void deliveryEnded(Group group) {
     makeIdle(group);
     startReads();
   }
 
-  /** Makes a busy group idle, and merges it with an idle one at the same position. */
+  /** Makes a busy group idle, merging it with any idle group at the same position. */
   private void makeIdle(Group group) {
     busy.remove(group);
     if (!group.isEmpty()) {
@@ -289,7 +298,7 @@ final class CatchUp {
     pin.follow(hub.latestView().engine(), lowest, hub.loop().nowNs());
   }
 
-  /** Merges a group with every idle one that its next slice may reach. */
+  /** Merges a group with every idle group that its next slice may reach. */
   private Group mergeReachable(Group started) {
     Group group = started;
     Map.Entry<Long, Group> above = idle.ceilingEntry(group.nextRevision);
@@ -301,11 +310,11 @@ final class CatchUp {
     return group;
   }
 
-  /** Merges two groups at the position of the lower one. */
+  /** Merges two groups at the lower one's position. */
   private static Group merge(Group lower, Group upper) {
     Check.that(lower.nextRevision <= upper.nextRevision, "the lower group is the higher one");
     long upperRevision = upper.nextRevision;
-    // The members of the upper group must not get the events below its position again.
+    // The upper group's watchers must not receive the events below its position a second time.
     upper.members.visitAll(
         watcher -> watcher.raiseMinRevision(Math.max(watcher.minRevision(), upperRevision)));
     boolean intoLower = lower.members.size() >= upper.members.size();
@@ -315,18 +324,21 @@ final class CatchUp {
     return into;
   }
 
-  /** Returns the idle group for a watcher that needs a revision; creates it if there is none. */
+  /** Returns an idle group for a watcher that needs a revision, creating one if necessary. */
   private Group groupAt(long revision) {
     Map.Entry<Long, Group> below = idle.floorEntry(revision);
     if (below != null && revision - below.getKey() <= limits.sliceRevisions()) {
-      return below.getValue(); // the watcher's minRevision excludes the events before it
+      return below.getValue(); // the watcher's minRevision filters out earlier events
     }
     Group created = new Group(revision);
     idle.put(revision, created);
     return created;
   }
 
-  /** Cancels the watchers that missed compacted events, before they get any later one (W6). */
+  /**
+   * Cancels the watchers whose next events have been compacted, before they receive any later event
+   * (W6).
+   */
   private static void cancelCompacted(Group group, Horizon horizon) {
     if (horizon.serves(group.nextRevision, group.wantsPrevKv())) {
       return;
@@ -347,7 +359,10 @@ final class CatchUp {
     }
   }
 
-  /** Takes a busy group past a large revision, without the members that want some of it. */
+  /**
+   * Advances a busy group past a large revision. Watchers that want any of its events leave the
+   * group to receive them separately.
+   */
   private final class Measurement implements RevisionReads.Read<RevisionShares> {
 
     private final Group group;
@@ -403,20 +418,20 @@ final class CatchUp {
   }
 
   /**
-   * Delivers a slice of history to the members of a group, a limited amount in each turn of the
-   * loop. It works in rounds: each round matches the events of some whole revisions, then writes
-   * one response to each watcher that wants any.
+   * Delivers a slice of history to a group's watchers, with a limited amount of work per event loop
+   * task. It works in rounds. Each round matches the events of some whole revisions, and then
+   * writes one response to each matching watcher.
    *
-   * <p>When the slice ends at the hub's own revision, the members become synced in the same turn,
-   * so that no event falls between. While the hub has the following events in memory, the delivery
-   * continues with them at once.
+   * <p>If the slice ends at the hub's revision, the watchers become synced in the same task, so
+   * that no event is missed in between. As long as the hub has the subsequent events in memory, the
+   * delivery continues with them immediately.
    */
   private final class Delivery {
 
     private final Group group;
     private Slice slice;
 
-    /** The watchers that get events in this round. */
+    /** The watchers that receive events in this round. */
     private final List<Watcher> matched = new ArrayList<>();
 
     /** Number of the slice's revisions that have been matched. */
@@ -425,7 +440,7 @@ final class CatchUp {
     /** Number of the watchers in {@link #matched} that have been written to. */
     private int writtenCount;
 
-    /** Last revision of the round. */
+    /** The last revision in this round. */
     private long roundTo;
 
     Delivery(Group group, Slice slice) {
@@ -433,7 +448,7 @@ final class CatchUp {
       this.slice = slice;
     }
 
-    /** Does the work of one turn, and schedules the rest. */
+    /** Does one task's worth of work, and schedules the rest. */
     void run() {
       int budget = limits.deliveriesPerTurn();
       while (!group.isEmpty()) {
@@ -457,9 +472,9 @@ final class CatchUp {
     }
 
     /**
-     * Matches the events of the next round.
+     * Matches the events for the next round.
      *
-     * @return false when the delivery has ended
+     * @return false if the delivery has ended
      */
     private boolean startRound() {
       Check.that(
@@ -500,7 +515,8 @@ final class CatchUp {
           SharedEvent event = new SharedEvent(revision.revision(), change);
           group.members.visit(change.key(), matcher(event, budget));
           if (-budget[0] > limits.maxPendingEvents()) {
-            // Its events are few enough, but too many watchers want each of them.
+            // The revision itself fits, but too many watchers want each event, so treat it as
+            // large.
             matched.forEach(Watcher::clearPending);
             slice = slice.endingBefore(matchedRevisions - 1);
             matchedRevisions = first;

@@ -5,24 +5,24 @@ import io.mooring.api.storage.PinRegistry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the history that unsynced watchers still need, although it is compacted. The pin follows
- * the lowest position among them. It holds the revision before that position, which has the
- * previous values of the next events.
+ * Pins the history that unsynced watchers still need, even after it has been compacted. The pin
+ * follows the lowest watcher position. It covers the revision before that position, which has the
+ * previous values for the next events.
  *
- * <p>A position that does not move holds the engine back for at most {@link #HOLD_NS}. Then the pin
- * is released, and a watcher at that position is canceled as compacted. Watchers whose own stream
- * is full have no influence on the pin. When a snapshot has replaced the engine, the pin moves to
- * the new engine, as far as that still has the revisions.
+ * <p>A stalled position holds back the engine for at most {@link #HOLD_NS}. The pin is then
+ * released, and a watcher at that position is canceled as compacted. Watchers whose own stream is
+ * full do not affect the pin. If a Raft snapshot replaces the engine, the pin moves to the new
+ * engine, to the extent that it still has the revisions.
  *
- * <p>Confined to the hub's loop. The pin may move or close at any time, so each read on another
- * thread gets a pin of its own.
+ * <p>Confined to the hub's event loop. The pin may move or close at any time, so each read on
+ * another thread gets its own pin.
  */
 final class CatchUpPin {
 
-  /** Position when no watcher is catching up. */
+  /** The position when no watcher is catching up. */
   static final long NO_POSITION = Long.MAX_VALUE;
 
-  /** Time for which an unchanged position keeps compacted revisions. */
+  /** How long a stalled position may keep compacted revisions pinned. */
   static final long HOLD_NS = 30_000_000_000L;
 
   private static final String OWNER = "watch catch-up";
@@ -39,7 +39,7 @@ final class CatchUpPin {
   /**
    * Moves the pin to a position.
    *
-   * @param lowest lowest revision whose events a watcher still needs, or {@link #NO_POSITION}
+   * @param lowest the lowest revision whose events a watcher still needs, or {@link #NO_POSITION}
    */
   void follow(MvccEngine engine, long lowest, long nowNs) {
     PinRegistry.Pin held = pin;
@@ -59,15 +59,17 @@ final class CatchUpPin {
   }
 
   /**
-   * Pins the history from a position on, or as much of it as is still readable.
+   * Pins the history starting at a position, or as much of it as is still readable.
    *
-   * @return a pin that the caller closes; null if only the engine's compact revision counts
+   * @return a pin that the caller must close, or null if nothing could be pinned, so that only the
+   *     engine's compact revision applies
    */
   PinRegistry.@Nullable Pin newPin(MvccEngine engine, long from, long nowNs) {
     long untilNs = nowNs + HOLD_NS;
     long wanted = Horizon.stateBefore(from);
     PinRegistry.Pin held = pin != null && pin.isOf(engine) ? pin : null;
-    // What the old pin keeps may be compacted already, so only that pin can vouch for it.
+    // The old pin's revisions may already be compacted, so only that pin can guarantee that they
+    // are still readable.
     PinRegistry.Pin next =
         held != null && held.revision() <= wanted ? above(held, wanted, untilNs) : null;
     if (next == null) {
@@ -79,10 +81,10 @@ final class CatchUpPin {
     return next == null && held != null ? above(held, held.revision(), untilNs) : next;
   }
 
-  /** Pins a revision that an open pin keeps; returns null if that pin is broken. */
+  /** Pins a revision that an open pin already protects. Returns null if that pin is broken. */
   static PinRegistry.@Nullable Pin above(PinRegistry.Pin open, long revision, long untilNs) {
     PinRegistry.Pin next = open.above(revision, untilNs);
-    // Checked afterwards, so that one of the two pins was intact at every moment.
+    // Check after pinning, which guarantees that one of the two pins was intact at all times.
     if (open.broken()) {
       next.close();
       return null;

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads one slice of history from an engine, on a reader thread.
  *
- * <p>A pin keeps revisions readable that are already compacted. They count as complete only if the
- * pin is still intact after the read. Without a pin, the slice starts at the compact revision, and
- * watchers that needed earlier events are canceled.
+ * <p>A pin keeps compacted revisions readable. They are considered complete only if the pin is
+ * still intact after the read. Without a pin, the slice starts no earlier than the compact
+ * revision, and watchers that needed earlier events are canceled.
  */
 final class HistoryReader {
 
@@ -39,18 +39,21 @@ final class HistoryReader {
   private long bytes;
 
   /**
-   * A stretch of history: all events of interest in whole revisions. Immutable.
+   * An immutable span of history, containing all events of interest in a range of whole revisions.
    *
-   * @param from first revision covered
-   * @param to last revision covered, at least {@code from} unless {@code largeNext}
-   * @param horizon tells for which watchers the events are complete
-   * @param revisions the revisions with events, ascending
+   * @param from the first revision covered
+   * @param to the last revision covered; at least {@code from} unless {@code largeNext} is set
+   * @param horizon determines for which watchers the events are complete
+   * @param revisions the revisions that have events, in ascending order
    * @param largeNext whether the revision after {@code to} is too large for a slice
    */
   record Slice(
       long from, long to, Horizon horizon, List<RevisionEvents> revisions, boolean largeNext) {
 
-    /** Returns the part before one of its {@link #revisions}, which is too large. */
+    /**
+     * Returns this slice truncated before the element of {@link #revisions} at {@code index}, which
+     * is too large.
+     */
     Slice endingBefore(int index) {
       long last = revisions.get(index).revision() - 1;
       return new Slice(from, last, horizon, revisions.subList(0, index), true);
@@ -58,11 +61,11 @@ final class HistoryReader {
   }
 
   /**
-   * Prepares a read, on the hub's loop.
+   * Prepares a read. Called on the hub's event loop.
    *
-   * @param pin stays open until the read has ended; null if there is none
-   * @param group watchers to read for
-   * @param to last revision to read; the engine has it
+   * @param pin must stay open until the read has finished; null if there is none
+   * @param group the watchers to read for
+   * @param to the last revision to read, which the engine must have
    */
   HistoryReader(
       MvccEngine engine,
@@ -84,8 +87,8 @@ final class HistoryReader {
   }
 
   /**
-   * Reads up to the last revision, to the end of the revision in which a limit is reached, or to
-   * the start of a revision that is too large.
+   * Reads the slice. It ends at the last requested revision, after the revision in which a limit is
+   * reached, or before a revision that is too large.
    */
   Slice read() {
     try (Snapshot snapshot = engine.snapshot()) {
@@ -143,7 +146,7 @@ final class HistoryReader {
   }
 
   /**
-   * Returns the change at a cursor as an event.
+   * Converts the cursor's current change to an event.
    *
    * @param prevKv whether to read the previous value, which must be readable
    */

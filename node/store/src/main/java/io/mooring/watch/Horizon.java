@@ -6,19 +6,20 @@ import io.mooring.api.storage.Snapshot;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far back a read of history could see.
+ * How far back a history read could see.
  *
- * @param compactRevision the store's compact revision, as clients know it
- * @param oldest the oldest revision that was readable; a pin keeps it below the compact revision
+ * @param compactRevision the store's compact revision, as reported to clients
+ * @param oldest the oldest revision that was readable, which a pin can keep below the compact
+ *     revision
  */
 record Horizon(long compactRevision, long oldest) {
 
-  /** The horizon of events in memory, which are complete whatever was compacted. */
+  /** The horizon for in-memory events, which are complete regardless of compaction. */
   static final Horizon UNLIMITED = new Horizon(-1, -1);
 
   /**
-   * Returns the horizon of a snapshot at this moment. A pin may break during a read, so only the
-   * horizon after the read tells what was complete.
+   * Returns a snapshot's current horizon. A pin may break during a read, so only the horizon taken
+   * after the read shows what was complete.
    */
   static Horizon of(MvccEngine engine, Snapshot snapshot, PinRegistry.@Nullable Pin pin) {
     long compactRevision = snapshot.state().compactRevision();
@@ -27,19 +28,20 @@ record Horizon(long compactRevision, long oldest) {
     return new Horizon(compactRevision, Math.min(compactRevision, pinned));
   }
 
-  /** Returns the revision that has the previous values of a revision's events. */
+  /** Returns the revision that has the previous values for a revision's events. */
   static long stateBefore(long revision) {
     return Math.max(1, revision - 1);
   }
 
-  /** Returns whether the previous values of a revision's events are readable. */
+  /** Returns whether the previous values for a revision's events are readable. */
   boolean hasPreviousOf(long revision) {
     return stateBefore(revision) >= oldest;
   }
 
   /**
-   * Returns whether a watcher can go on from a revision. As in etcd, it always can from the compact
-   * revision, whose events may lack their previous values. An older event never lacks it (P15).
+   * Returns whether a watcher can continue from a revision. As in etcd, it can always continue from
+   * the compact revision, although those events may lack their previous values. Older events are
+   * never delivered without them (P15).
    */
   boolean serves(long revision, boolean prevKv) {
     return revision >= compactRevision || (prevKv ? hasPreviousOf(revision) : revision >= oldest);

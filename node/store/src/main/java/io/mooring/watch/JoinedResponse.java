@@ -2,14 +2,14 @@ package io.mooring.watch;
 
 import io.mooring.base.WireBuffer;
 
-/** Joins the parts of a response, for a stream that can only write whole ones. */
+/** Joins the parts of a response in memory, for a stream that can only write whole responses. */
 public final class JoinedResponse implements WatchStream.PartialResponse {
 
   private final WatchStream stream;
   private final int responseBytes;
   private final WireBuffer joined = new WireBuffer(0);
 
-  /** Begins a response of the given size. */
+  /** Starts a response of the given size. */
   public JoinedResponse(WatchStream stream, int responseBytes) {
     this.stream = stream;
     this.responseBytes = responseBytes;

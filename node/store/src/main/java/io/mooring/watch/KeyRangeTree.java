@@ -10,15 +10,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps key ranges to values and finds all values whose range contains a key. Single keys are in a
- * hash map. Ranges are in an AVL tree ordered by (from, to), in which each node knows the highest
- * end of its subtree: a lookup costs O(log ranges + results). Values with equal ranges share a
- * bucket, so ten thousand watchers of one prefix need a single node.
+ * An interval tree that maps key ranges to values, and finds all values whose range contains a key.
+ * Single keys are kept in a hash map. Ranges are kept in an AVL tree ordered by (from, to), in
+ * which each node stores the highest end in its subtree, so a lookup costs O(log ranges + results).
+ * Values with equal ranges share a bucket, so 10,000 watchers on one prefix need only one node.
  *
- * <p>The tree is balanced by heights, so no order of ranges that clients choose deepens the
- * recursion.
+ * <p>The tree is height-balanced, so clients cannot deepen the recursion through the order in which
+ * they add ranges.
  *
- * <p>Confined to one thread. The tree must not be changed from within {@link #visit}.
+ * <p>Confined to one thread. The tree must not be modified from within {@link #visit}.
  */
 public final class KeyRangeTree<T> {
 
@@ -26,7 +26,7 @@ public final class KeyRangeTree<T> {
   private @Nullable Node<T> root;
   private int size;
 
-  /** A value in the tree; needed to remove it. */
+  /** A handle to a value in the tree, used to remove it. */
   public static final class Entry<T> {
     private final T value;
     private final Bucket<T> bucket;
@@ -38,13 +38,15 @@ public final class KeyRangeTree<T> {
       this.slot = slot;
     }
 
-    /** The value. */
     public T value() {
       return value;
     }
   }
 
-  /** Adds a value; it may be in the tree already. The range is not empty. O(log ranges). */
+  /**
+   * Adds a value for a non-empty range, in O(log ranges) time. The same value may be added more
+   * than once.
+   */
   public Entry<T> add(KeyRange range, T value) {
     size++;
     if (range.point()) {
@@ -58,7 +60,7 @@ public final class KeyRangeTree<T> {
     return found.bucket.add(value);
   }
 
-  /** Removes a value that is in this tree. O(log ranges). */
+  /** Removes an entry that is in this tree, in O(log ranges) time. */
   public void remove(Entry<T> entry) {
     Bucket<T> bucket = entry.bucket;
     bucket.remove(entry);
@@ -97,12 +99,14 @@ public final class KeyRangeTree<T> {
     return all;
   }
 
-  /** Number of values. */
+  /** Returns the number of values. */
   public int size() {
     return size;
   }
 
-  /** Levels of the tree of ranges, which bound the depth of all recursion here. */
+  /**
+   * Returns the height of the range tree, which bounds the depth of all recursion in this class.
+   */
   int height() {
     return height(root);
   }
@@ -114,7 +118,7 @@ public final class KeyRangeTree<T> {
       visitRanges(node.left, key, visitor);
       KeyRange range = node.bucket.range;
       if (Arrays.compareUnsigned(range.from(), key) > 0) {
-        return; // everything to the right begins above the key too
+        return; // everything to the right also starts above the key
       }
       if (endsAbove(range.to(), key)) {
         node.bucket.visit(visitor);
@@ -172,7 +176,7 @@ public final class KeyRangeTree<T> {
     return balance(at);
   }
 
-  /** Joins the children of a deleted node under its successor. */
+  /** Joins a deleted node's children under its successor. */
   private static <T> @Nullable Node<T> join(@Nullable Node<T> low, @Nullable Node<T> high) {
     if (low == null || high == null) {
       return low == null ? high : low;
@@ -186,7 +190,7 @@ public final class KeyRangeTree<T> {
     return balance(successor);
   }
 
-  /** Refreshes a node whose children have changed; returns the new root of its subtree. */
+  /** Rebalances a node whose children have changed, and returns the new root of its subtree. */
   private static <T> Node<T> balance(Node<T> at) {
     Node<T> left = at.left;
     Node<T> right = at.right;
@@ -233,19 +237,19 @@ public final class KeyRangeTree<T> {
     return byFrom != 0 ? byFrom : KeyRange.compareEnds(a.to(), b.to());
   }
 
-  /** Returns whether a range's end is above a key; null is no end. */
+  /** Returns whether a range's end is above a key. A null end is unbounded. */
   private static boolean endsAbove(byte @Nullable [] end, byte[] key) {
     return end == null || Arrays.compareUnsigned(end, key) > 0;
   }
 
-  /** Node of the search tree by range. */
+  /** A node in the range tree. */
   private static final class Node<T> {
     private final Bucket<T> bucket;
     private int height = 1;
     private @Nullable Node<T> left;
     private @Nullable Node<T> right;
 
-    /** Highest end in this subtree; null for no end. */
+    /** The highest end in this subtree, or null if it is unbounded. */
     private byte @Nullable [] highestTo;
 
     Node(Bucket<T> bucket) {
@@ -266,7 +270,7 @@ public final class KeyRangeTree<T> {
     }
   }
 
-  /** All values of one range. Removal swaps with the last value: O(1). */
+  /** All values for one range. Removal is O(1), because it swaps in the last value. */
   private static final class Bucket<T> {
     private final KeyRange range;
     private final ArrayList<Entry<T>> entries = new ArrayList<>(1);

@@ -8,25 +8,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch stream with watchers that have not got all events yet, for operators.
+ * Describes a watch stream with lagging watchers, for operators.
  *
- * @param range what the watcher that lags the most is watching
- * @param lagRevisions how many revisions that watcher has yet to pass
- * @param laggingWatchers how many watchers of the stream lag
- * @param clientIsSlow whether the client takes no more at the moment; otherwise the member is
+ * @param range the range of the watcher that is furthest behind
+ * @param lagRevisions how many revisions that watcher is behind
+ * @param laggingWatchers the number of lagging watchers on the stream
+ * @param clientIsSlow true if the stream cannot accept more data right now; false if the member is
  *     reading history for it
  */
 public record LaggingStream(
     KeyRange range, long lagRevisions, int laggingWatchers, boolean clientIsSlow) {
 
-  /** Sorts the stream with the largest lag to the front. */
+  /** Orders streams by descending lag. */
   public static final Comparator<LaggingStream> WORST_FIRST =
       Comparator.comparingLong(LaggingStream::lagRevisions).reversed();
 
-  /** No further stream is examined after this many watchers, so that the loop is not held up. */
+  /** The search stops after this many watchers, to avoid stalling the event loop. */
   private static final int MAX_EXAMINED = 100_000;
 
-  /** Returns the streams of a hub that lag the most, the worst first. On the hub's loop. */
+  /** Returns a hub's most lagging streams, worst first. Must be called on the hub's event loop. */
   public static List<LaggingStream> of(WatchHub hub, int limit) {
     Check.that(hub.loop().isCurrent(), "a hub was used outside of its loop");
     List<LaggingStream> found = new ArrayList<>();

@@ -17,23 +17,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends one watcher its share of a revision that is too large for memory. It reads a part, writes
- * it, and reads the next when the stream is not full. The parts are fragments if the client has
- * requested those. Otherwise they are the pieces of one response, whose size is known beforehand
- * (P12).
+ * Sends one watcher its share of a revision that is too large to keep in memory. It reads a part,
+ * writes it, and reads the next once the stream is not full. The parts are sent as fragments if the
+ * client requested fragmentation. Otherwise they are pieces of a single response, whose size is
+ * known in advance (P12).
  *
- * <p>A pin keeps the revision for as long as the client takes a part every {@link
- * CatchUpPin#HOLD_NS}. Confined to the hub's loop, except for {@link #read}.
+ * <p>A pin protects the revision as long as the client accepts a part at least every {@link
+ * CatchUpPin#HOLD_NS}. Confined to the hub's event loop, except for {@link #read}.
  */
 final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
 
   private static final Logger LOG = LoggerFactory.getLogger(LargeResponse.class);
 
   /**
-   * The result of a read.
+   * The result of one read.
    *
-   * @param events encoded; null if compaction has removed the revision or its previous values
-   * @param nextSub where the next part begins
+   * @param events the encoded events, or null if compaction has removed the revision or its
+   *     previous values
+   * @param nextSub the sub revision at which the next part starts
    */
   record Part(@Nullable WireBuffer events, int nextSub, long compactRevision) {}
 
@@ -46,7 +47,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
   private final long headerRevision;
   private final boolean fragments;
 
-  /** Size that the events of a part stay below, unless it has only one. */
+  /** A part's events stay below this size, unless the part has only one event. */
   private final long partBytes;
 
   private WatchStream.@Nullable PartialResponse whole;
@@ -56,9 +57,9 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
   private boolean ended;
 
   /**
-   * Prepares the response; nothing is read before {@link #resume}.
+   * Prepares the response. Nothing is read until {@link #resume} is called.
    *
-   * @param pin is closed here
+   * @param pin closed by this object
    */
   LargeResponse(
       WatchHub hub, WatchResponses responses, Share share, PinRegistry.@Nullable Pin pin) {
@@ -144,7 +145,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
       return;
     }
     if (sentBytes == 0 && watcher.state() != Watcher.State.SENDING) {
-      end(); // canceled; a response that has begun is completed first
+      end(); // canceled before anything was sent; a started response is always finished
     } else if (events == null) {
       compacted(part.compactRevision());
     } else {
@@ -232,7 +233,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
       return;
     }
     abandon();
-    // Catching up decides again: it cancels the watcher, or goes on without previous values.
+    // Let catch-up decide whether to cancel the watcher or continue without previous values.
     continueAt(share.revision);
   }
 
@@ -259,7 +260,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
     }
   }
 
-  /** Releases what the response holds, and writes nothing more. */
+  /** Releases the response's resources. Nothing more is written. */
   void close() {
     ended = true;
     abandon();

@@ -5,13 +5,14 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * Writes the responses of one session to its stream.
+ * Writes one session's responses to its stream.
  *
- * <p>{@link LargeResponse}s take turns, and each holds the stream from its first part to its last.
- * That is true of fragments too: etcd's Go client drops what comes between them. Meanwhile control
- * messages wait here, and the events of other watchers wait in the engine.
+ * <p>{@link LargeResponse}s are sent one at a time, and each has exclusive use of the stream from
+ * its first part to its last. This also applies to fragments, because etcd's Go client drops
+ * anything that arrives between them. Meanwhile, control messages wait here, and other watchers'
+ * events wait in the engine.
  *
- * <p>Confined to the hub's loop.
+ * <p>Confined to the hub's event loop.
  */
 final class Outbox {
 
@@ -26,9 +27,9 @@ final class Outbox {
   private boolean held;
 
   /**
-   * Creates the outbox of a stream.
+   * Creates the outbox for a stream.
    *
-   * @param onRelease runs when a large response no longer holds the stream
+   * @param onRelease runs when a large response releases the stream
    */
   Outbox(WatchHub hub, WatchStream stream, WatchResponses responses, Runnable onRelease) {
     this.hub = hub;
@@ -46,7 +47,7 @@ final class Outbox {
     return held || stream.full();
   }
 
-  /** Writes a response without events. */
+  /** Writes a control message, which is a response without events. */
   void write(WireBuffer control) {
     if (held) {
       deferred.add(control);
@@ -55,15 +56,16 @@ final class Outbox {
     }
   }
 
-  /** Number of control messages that wait for the end of a large response. */
+  /** Returns the number of control messages that are waiting for a large response to finish. */
   int deferredCount() {
     return deferred.size();
   }
 
   /**
-   * Writes a watcher's pending events; splits a large response if the client has requested that.
+   * Writes a watcher's pending events, splitting a large response if the client requested
+   * fragmentation.
    *
-   * @return false if nothing was written; the outbox is {@link #full} then
+   * @return false if nothing was written, in which case the outbox is {@link #full}
    */
   boolean tryWriteEvents(Watcher watcher, long headerRevision) {
     if (full()) {
@@ -92,14 +94,14 @@ final class Outbox {
     return true;
   }
 
-  /** Returns whether a response goes in fragments. */
+  /** Returns whether a response must be split into fragments. */
   boolean splits(Watcher watcher, int eventCount, long responseBytes) {
     return watcher.spec().fragment()
         && eventCount > 1
         && responseBytes >= hub.limits().fragmentBytes();
   }
 
-  /** Returns the size that the events of a fragment stay below, unless it has only one. */
+  /** Returns the size below which a fragment's events must stay, unless it has only one event. */
   int fragmentEventBytes(int headBytes) {
     return hub.limits().fragmentBytes() - headBytes - FRAGMENT_FLAG_BYTES;
   }
@@ -132,19 +134,19 @@ final class Outbox {
     resume();
   }
 
-  /** Continues the first large response, if there is one. */
+  /** Resumes the first queued large response, if there is one. */
   void resume() {
     if (!large.isEmpty()) {
       large.element().resume();
     }
   }
 
-  /** Reserves the stream for the first large response, which has begun. */
+  /** Reserves the stream for the first queued large response, which has started sending. */
   void hold() {
     held = true;
   }
 
-  /** Releases the stream from the first large response. */
+  /** Removes the first queued large response, and releases the stream. */
   void largeResponseEnded() {
     large.remove();
     held = false;
@@ -154,7 +156,7 @@ final class Outbox {
     onRelease.run();
   }
 
-  /** Drops everything that waits, because the stream has closed. */
+  /** Drops everything that is queued, because the stream has closed. */
   void close() {
     deferred.clear();
     while (!large.isEmpty()) {

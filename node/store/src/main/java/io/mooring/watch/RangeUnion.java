@@ -7,23 +7,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The union of the key ranges of a group's watchers. A reader uses it to skip changes that no
- * watcher wants, before it copies them.
+ * The union of the key ranges that a group watches. A reader uses it to skip unwanted changes
+ * before copying them.
  *
- * <p>The ranges are sorted at the first use, on the reader's thread, because that may take long for
- * a large group. One thread at a time may use a union.
+ * <p>The ranges are sorted on first use, on the reader thread, because that can be slow for a large
+ * group. Only one thread may use a union at a time.
  */
 final class RangeUnion {
 
   private final List<KeyRange> ranges;
   private @Nullable KeyRangeSet union;
 
-  /** Creates the union of ranges, none of which is empty. The list must not change afterwards. */
+  /** Creates the union of non-empty ranges. The list must not be modified afterward. */
   RangeUnion(List<KeyRange> ranges) {
     this.ranges = ranges;
   }
 
-  /** Returns whether a range contains the key. The buffer's position does not change. */
+  /** Returns whether the union contains a key. Does not change the buffer's position. */
   boolean contains(ByteBuffer key) {
     KeyRangeSet known = union;
     if (known == null) {

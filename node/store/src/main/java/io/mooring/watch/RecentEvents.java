@@ -9,11 +9,11 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The newest events of a hub, shared by all its watchers. While a watcher reads history from the
- * engine, the hub moves on; the remaining events come from here in the same turn, so that the
- * watcher reaches the hub's revision although writes continue.
+ * A hub's most recent events, shared by all its watchers. The hub keeps advancing while a watcher
+ * reads history from the engine. The remaining events are then served from here in the same event
+ * loop task, so the watcher can reach the hub's revision even while writes continue.
  *
- * <p>Confined to the hub's loop.
+ * <p>Confined to the hub's event loop.
  */
 final class RecentEvents {
 
@@ -27,7 +27,7 @@ final class RecentEvents {
   /**
    * Creates an empty buffer.
    *
-   * @param nextRevision first revision that will be added
+   * @param nextRevision the first revision that will be added
    */
   RecentEvents(int maxRevisions, long maxBytes, long nextRevision) {
     this.maxRevisions = maxRevisions;
@@ -43,7 +43,7 @@ final class RecentEvents {
     prevKvKnownFrom = nextRevision;
   }
 
-  /** Adds the next revision, and removes the oldest ones beyond the limits. */
+  /** Adds the next revision, and evicts the oldest ones to stay within the limits. */
   void add(RevisionEvents added) {
     revisions.addLast(added);
     bytes += sizeBytes(added);
@@ -57,15 +57,21 @@ final class RecentEvents {
     }
   }
 
-  /** Returns whether all events since a revision are here, if wanted with previous values. */
+  /**
+   * Returns whether the buffer has all events starting at a revision, including their previous
+   * values if {@code prevKv} is set.
+   */
   boolean covers(long fromRevision, boolean prevKv) {
     return fromRevision >= coveredFrom && (!prevKv || fromRevision >= prevKvKnownFrom);
   }
 
-  /** Returns at most {@code maxCount} revisions with events, ascending from the given one. */
+  /**
+   * Returns up to {@code maxCount} revisions that have events, in ascending order starting at
+   * {@code revision}.
+   */
   List<RevisionEvents> from(long revision, int maxCount) {
     ArrayList<RevisionEvents> found = new ArrayList<>();
-    // Most requests are for the newest revisions: search backwards, then reverse.
+    // Most requests are for the latest revisions, so search backward and then reverse.
     Iterator<RevisionEvents> newestFirst = revisions.descendingIterator();
     while (newestFirst.hasNext()) {
       RevisionEvents next = newestFirst.next();

@@ -8,25 +8,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a hub's reads of large revisions, a few at a time: their results take memory that no stream
- * accounts for yet. A read that fails, or finds all readers busy, is tried again. Confined to the
- * hub's loop.
+ * Runs a hub's reads of large revisions. Only a few run at a time, because their results use memory
+ * that is not yet charged to any stream. A read that fails or finds all readers busy is retried.
+ * Confined to the hub's event loop.
  */
 final class RevisionReads {
 
   private static final Logger LOG = LoggerFactory.getLogger(RevisionReads.class);
 
-  /** A read that may be repeated. Only {@link #read} runs outside the hub's loop. */
+  /** A read that may be retried. Only {@link #read} runs outside the hub's event loop. */
   interface Read<T> {
 
-    /** Returns whether some watcher still waits for the result. */
+    /** Returns whether any watcher is still waiting for the result. */
     boolean wanted();
 
     T read(MvccEngine engine);
 
     void done(T result);
 
-    /** Called instead of {@link #done} if the read was not {@link #wanted} at its turn. */
+    /**
+     * Called instead of {@link #done} if the read is no longer {@link #wanted} when it is dequeued.
+     */
     default void dropped() {}
   }
 
@@ -42,7 +44,7 @@ final class RevisionReads {
     this.readers = readers;
   }
 
-  /** Queues a read; there is at most one for each stream and each group of watchers. */
+  /** Queues a read. There is at most one per stream and one per group of watchers. */
   void submit(Read<?> read) {
     waiting.add(read);
     startReads();

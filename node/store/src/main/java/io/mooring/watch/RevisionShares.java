@@ -13,29 +13,35 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What each watcher of a group wants of a revision that is too large for memory. One pass over the
- * revision measures it for all of them, and keeps no event.
+ * Each watcher's share of a revision that is too large to keep in memory. A single pass over the
+ * revision measures the shares for a whole group, without retaining any events.
  *
- * @param horizon tells for which watchers the shares are complete
- * @param shares of the watchers that want any event
+ * @param horizon determines for which watchers the shares are complete
+ * @param shares the shares of the watchers that want at least one event
  */
 record RevisionShares(Horizon horizon, List<RevisionShares.Share> shares) {
 
-  /** One watcher's events in a revision. Not changed after the pass. */
+  /** Describes one watcher's events in a revision. Not modified after the pass. */
   static final class Share {
     final Watcher watcher;
     final long revision;
 
-    /** Whether the events carry previous values: the watcher wants them, and they are readable. */
+    /**
+     * Whether the events include previous values, which they do if the watcher wants them and they
+     * are readable.
+     */
     final boolean prevKv;
 
-    /** The events lie between these sub revisions, inclusive, so no other change is read again. */
+    /**
+     * The first of the watcher's sub revisions. Only the changes from here through {@link #lastSub}
+     * are reread.
+     */
     int firstSub;
 
     int lastSub;
     int eventCount;
 
-    /** Encoded size of all events. */
+    /** The encoded size of all events. */
     long bytes;
 
     private Share(Watcher watcher, long revision, boolean prevKv) {
@@ -54,7 +60,9 @@ record RevisionShares(Horizon horizon, List<RevisionShares.Share> shares) {
     }
   }
 
-  /** Measures a revision, on a reader thread. Of the watchers it uses only what never changes. */
+  /**
+   * Measures a revision. Runs on a reader thread, so it uses only the watchers' immutable fields.
+   */
   static RevisionShares measure(
       MvccEngine engine, PinRegistry.@Nullable Pin pin, long revision, List<Watcher> watchers) {
     while (true) {
@@ -69,7 +77,8 @@ record RevisionShares(Horizon horizon, List<RevisionShares.Share> shares) {
                     revision,
                     watchers,
                     () -> Horizon.of(engine, snapshot, pin).oldest());
-        // Otherwise the pin has broken during the pass, which happens only once.
+        // If the horizon changed, the pin broke during the pass, so retry. That can happen only
+        // once.
         if (horizon.equals(Horizon.of(engine, snapshot, pin))) {
           return new RevisionShares(horizon, shares);
         }

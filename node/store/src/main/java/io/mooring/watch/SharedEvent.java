@@ -8,8 +8,8 @@ import io.mooring.base.WireBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event for the watchers of one hub. Its key-values are already encoded, and are copied straight
- * into each response, as an element of {@code WatchResponse.events}:
+ * An event shared by a hub's watchers. Its key-values are already encoded, and are copied directly
+ * into each response as an element of {@code WatchResponse.events}:
  *
  * <pre>
  *   | 5a | length | 08 01 (a delete) | 12 | length | KeyValue | 1a | length | previous KeyValue |

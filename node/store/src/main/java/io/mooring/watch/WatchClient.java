@@ -1,11 +1,11 @@
 package io.mooring.watch;
 
-/** Who is at the other end of a watch stream, for operators. Asked on the hub's loop. */
+/** Identifies the client of a watch stream, for operators. Called on the hub's event loop. */
 public interface WatchClient {
 
-  /** Returns its IP address; empty if that is not known. */
+  /** Returns the client's IP address, or an empty string if it is unknown. */
   String address();
 
-  /** Returns the name of its user; empty without one. */
+  /** Returns the client's user name, or an empty string if it has none. */
   String user();
 }

@@ -8,30 +8,34 @@ import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 
 /**
- * Limits of watching, per stream or per hub.
+ * Watch limits, per stream or per hub.
  *
- * @param watcherMemory heap for watchers, shared by all hubs of a member; beyond it a new watcher
- *     is refused with a reason
- * @param eventMemory heap for the batches that wait for all hubs
- * @param fragmentBytes size from which a response is split, if the client has requested that
- * @param progressNotifyNs interval of automatic progress notifications; that of each stream is up
- *     to 10% longer
- * @param maxQueuedBatches batches of events that may wait for the hub; further ones are dropped,
- *     and their events read from the engine later
+ * @param watcherMemory the heap for watchers, shared by all of a member's hubs. Beyond it, new
+ *     watchers are rejected with a reason
+ * @param eventMemory the heap for event batches that are queued for any hub
+ * @param fragmentBytes the size at which a response is split, if the client requested fragmentation
+ * @param progressNotifyNs the interval between automatic progress notifications. Each stream adds
+ *     up to 10% of jitter
+ * @param maxQueuedBatches the number of event batches that may be queued for the hub. Additional
+ *     batches are dropped, and their events are read from the engine later
  * @param maxQueuedBytes the same limit in bytes
- * @param recentRevisions revisions that the hub keeps in memory, so that a watcher a little behind
- *     needs no read from the engine
+ * @param recentRevisions the number of revisions that the hub keeps in memory, so that a watcher
+ *     that is slightly behind need not read from the engine
  * @param recentBytes the same limit in bytes
- * @param liveFanOut watchers of a change that get it before any later change; further ones read it
- *     from memory meanwhile
- * @param deliveriesPerTurn responses written in one turn of the loop
- * @param sliceRevisions revisions with events in one read, and therefore in one response
- * @param sliceBytes bytes of matching events after which a read ends with its revision
- * @param sliceRows changes, matching or not, after which a read ends with its revision
- * @param revisionBytes bytes of matching events above which a revision is not kept in memory, but
+ * @param liveFanOut the number of watchers that receive a change before any later change is
+ *     processed. Additional watchers catch up from memory in the meantime
+ * @param deliveriesPerTurn the number of responses written per event loop task
+ * @param sliceRevisions the maximum number of revisions with events in one read, and therefore in
+ *     one response
+ * @param sliceBytes once a read has matched this many bytes of events, it ends after the current
+ *     revision
+ * @param sliceRows once a read has scanned this many changes, matching or not, it ends after the
+ *     current revision
+ * @param revisionBytes a revision whose matching events exceed this size is not kept in memory, but
  *     read and sent in parts
- * @param maxPendingEvents the same limit for its events, counted once for each watcher
- * @param maxSlicesInFlight groups of watchers that read or deliver history at the same time
+ * @param maxPendingEvents the same limit as a number of events, counted once per watcher
+ * @param maxSlicesInFlight the number of watcher groups that may read or deliver history
+ *     concurrently
  */
 public record WatchLimits(
     MemoryAccount watcherMemory,
@@ -51,7 +55,7 @@ public record WatchLimits(
     int maxPendingEvents,
     int maxSlicesInFlight) {
 
-  /** Checks that every part of watching can make progress. */
+  /** Checks that the limits allow every stage to make progress. */
   public WatchLimits {
     Check.that(maxQueuedBatches > 0 && maxQueuedBytes > 0, "no batch would be accepted");
     Check.that(deliveriesPerTurn > 0 && liveFanOut >= 0, "no turn would make progress");
@@ -61,9 +65,10 @@ public record WatchLimits(
   }
 
   /**
-   * Returns the limits of a member in production.
+   * Returns the production limits.
    *
-   * @param maxRequestBytes largest request of a client; as in etcd, fragments are 512 KiB larger
+   * @param maxRequestBytes the maximum client request size. As in etcd, fragments are 512 KiB
+   *     larger
    */
   public static WatchLimits of(
       Resources resources, MemoryLedger ledger, int maxRequestBytes, long progressNotifyNs) {

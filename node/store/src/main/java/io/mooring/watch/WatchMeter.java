@@ -3,19 +3,19 @@ package io.mooring.watch;
 import io.mooring.base.Histogram;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counters and times of a hub's responses, for metrics. Any thread reads it. */
+/** Counters and timings for a hub's responses, for metrics. Any thread may read it. */
 public final class WatchMeter {
 
-  /** Events written; an event for three watchers counts three times. */
+  /** Returns the number of events written. An event sent to three watchers counts three times. */
   public final LongAdder events = new LongAdder();
 
-  /** Time to write the events of one watcher in one turn. */
+  /** Time to write one batch of events to one watcher. */
   public final Histogram eventsNs = Histogram.doubling(1_000_000, 14);
 
-  /** Time to write the events of one watcher in one turn, divided by their number. */
+  /** Time to write one batch of events to one watcher, divided by the number of events. */
   public final Histogram perEventNs = Histogram.doubling(1_000_000, 14);
 
-  /** Time to answer the creation of a watcher. */
+  /** Time to write the response that confirms a watcher's creation. */
   public final Histogram controlNs = Histogram.doubling(1_000_000, 14);
 
   /** Time to write a progress notification. */

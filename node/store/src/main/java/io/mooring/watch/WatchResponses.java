@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Encodes {@code WatchResponse}s (etcd's {@code rpc.proto}). A response is a head of some forty
- * bytes, followed by events that are encoded already.
+ * Encodes {@code WatchResponse}s (see etcd's {@code rpc.proto}). A response consists of a head of
+ * about 40 bytes, followed by events that are already encoded.
  */
 public final class WatchResponses {
 
@@ -19,10 +19,10 @@ public final class WatchResponses {
   private static final int CANCEL_REASON = 6;
   private static final int FRAGMENT = 7;
 
-  /** Watch id of responses that concern no watcher, or all of the stream. */
+  /** The watch ID in responses that apply to no watcher, or to all watchers on the stream. */
   static final long NO_WATCH = -1;
 
-  /** Upper bound for the size of a head: nine varints with their tags. */
+  /** Upper bound on the size of a head: nine varints and their tags. */
   private static final int MAX_HEAD_BYTES = 96;
 
   private final long clusterId;
@@ -32,8 +32,8 @@ public final class WatchResponses {
   /**
    * Creates an encoder.
    *
-   * @param memberId this member
-   * @param term supplies the current term of Raft
+   * @param memberId this member's ID
+   * @param term supplies the current Raft term
    */
   public WatchResponses(long clusterId, long memberId, LongSupplier term) {
     this.clusterId = clusterId;
@@ -47,7 +47,7 @@ public final class WatchResponses {
     return to;
   }
 
-  /** Encodes the refusal to create a watcher; {@code reason} is ASCII. */
+  /** Encodes the rejection of a create request. {@code reason} must be ASCII. */
   WireBuffer rejected(long revision, String reason) {
     WireBuffer to = head(revision, NO_WATCH, reason.length());
     to.boolField(CREATED, true);
@@ -62,7 +62,7 @@ public final class WatchResponses {
     return to;
   }
 
-  /** Encodes a cancellation that the client has not asked for; {@code reason} is ASCII. */
+  /** Encodes a server-initiated cancellation. {@code reason} must be ASCII. */
   WireBuffer canceled(long revision, long watchId, String reason) {
     WireBuffer to = head(revision, watchId, reason.length());
     to.boolField(CANCELED, true);
@@ -70,7 +70,7 @@ public final class WatchResponses {
     return to;
   }
 
-  /** Encodes a cancellation because of compaction. As in etcd, its header has no revision. */
+  /** Encodes a cancellation due to compaction. As in etcd, its header has no revision. */
   WireBuffer compacted(long watchId, long compactRevision) {
     WireBuffer to = head(0, watchId, 0);
     to.boolField(CANCELED, true);
@@ -88,11 +88,11 @@ public final class WatchResponses {
   }
 
   /**
-   * Encodes a response with some of a watcher's pending events.
+   * Encodes a response with a range of a watcher's pending events.
    *
-   * @param first index of the first event
-   * @param end index after the last event
-   * @param eventBytes size of these events
+   * @param first the index of the first event
+   * @param end the index after the last event
+   * @param eventBytes the encoded size of those events
    */
   WireBuffer events(
       long revision, Watcher watcher, int first, int end, int eventBytes, boolean moreFragments) {
@@ -105,7 +105,7 @@ public final class WatchResponses {
     return to;
   }
 
-  /** Encodes what precedes the events of a response. */
+  /** Encodes the part of a response that precedes its events. */
   WireBuffer eventsHead(long revision, long watchId, boolean moreFragments) {
     WireBuffer to = head(revision, watchId, 0);
     to.boolField(FRAGMENT, moreFragments);

@@ -14,8 +14,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watchers of one client stream: creates and cancels them, and reports their progress. {@link
- * WatchHub#open} creates the session. Confined to the hub's loop.
+ * Manages the watchers on one client stream: it creates and cancels them, and reports their
+ * progress. Created by {@link WatchHub#open}. Confined to the hub's event loop.
  */
 public final class WatchSession {
 
@@ -31,7 +31,10 @@ public final class WatchSession {
   private boolean closed;
   private @Nullable WatchClient client;
 
-  /** Progress requests that wait until the hub has reached {@link #progressRevision}. */
+  /**
+   * The number of progress requests that are waiting for the hub to reach {@link
+   * #progressRevision}.
+   */
   private int progressRequestCount;
 
   private long progressRevision;
@@ -44,7 +47,7 @@ public final class WatchSession {
     this.progressIntervalNs = progressIntervalNs;
   }
 
-  /** Creates a watcher of the member itself. */
+  /** Creates a watcher on behalf of the member itself. */
   public void create(WatchSpec spec) {
     if (!tryCreate(spec, Holder.MEMBER)) {
       reject(MooringError.TOO_MANY_WATCHERS.error().text());
@@ -52,10 +55,10 @@ public final class WatchSession {
   }
 
   /**
-   * Creates a watcher, or rejects an invalid one with a reason for the client. The stream stays
-   * open in both cases. The response is written before any event.
+   * Creates a watcher, or rejects an invalid request with a reason for the client. The stream stays
+   * open either way. The response is written before any event.
    *
-   * @return false if the holder gets no memory for it; then nothing is written
+   * @return false if the client cannot get memory for the watcher, in which case nothing is written
    */
   public boolean tryCreate(WatchSpec spec, Holder holder) {
     Check.that(!closed, "a watcher was created on a closed stream");
@@ -114,15 +117,15 @@ public final class WatchSession {
   }
 
   /**
-   * Refuses to create a watcher for a reason of the caller, such as a missing permission.
+   * Rejects a create request for a reason that the caller supplies, such as a missing permission.
    *
-   * @param reason ASCII
+   * @param reason must be ASCII
    */
   public void reject(String reason) {
     outbox.write(responses.rejected(hub.currentRevision(), reason));
   }
 
-  /** Cancels a watcher at the client's request. As in etcd, an unknown id gets no response. */
+  /** Cancels a watcher at the client's request. As in etcd, an unknown ID gets no response. */
   public void cancel(long watchId) {
     Watcher watcher = watchers.remove(watchId);
     if (watcher != null) {
@@ -132,9 +135,9 @@ public final class WatchSession {
   }
 
   /**
-   * Cancels watchers that the client may not have any more.
+   * Cancels the watchers that the client is no longer allowed to have.
    *
-   * @param reasonOf returns why a watcher of a range is to be cancelled, in ASCII, or null
+   * @param reasonOf returns the ASCII reason for canceling a watcher on a range, or null to keep it
    */
   public void cancelIf(Function<KeyRange, @Nullable String> reasonOf) {
     for (Watcher watcher : List.copyOf(watchers.values())) {
@@ -145,7 +148,7 @@ public final class WatchSession {
     }
   }
 
-  /** Cancels a watcher against the client's will; {@code reason} is ASCII. */
+  /** Cancels a watcher on the server's initiative. {@code reason} must be ASCII. */
   void cancel(Watcher watcher, String reason) {
     watchers.remove(watcher.id());
     closeWatcher(watcher);
@@ -153,10 +156,10 @@ public final class WatchSession {
   }
 
   /**
-   * Answers a progress request with the hub's revision, if every watcher of the stream has received
-   * all events up to it; otherwise there is no answer. The answer waits until the hub has reached
-   * the revision that the member had at the request: a client that reads a key and then requests
-   * progress gets at least the revision of its read.
+   * Responds to a progress request with the hub's revision, if every watcher on the stream has
+   * received all events up to it. Otherwise there is no response. The response waits until the hub
+   * has reached the member's revision as of the request, so a client that reads a key and then
+   * requests progress gets at least the revision of its read.
    */
   public void requestProgress() {
     progressRequestCount++;
@@ -169,9 +172,9 @@ public final class WatchSession {
   }
 
   /**
-   * Answers the waiting progress requests if the hub has reached their revision.
+   * Responds to the waiting progress requests if the hub has reached their revision.
    *
-   * @return whether none is waiting any longer
+   * @return true if no requests are left waiting
    */
   boolean answerProgressRequests() {
     if (!hub.isDelivered(progressRevision) && !closed) {
@@ -207,7 +210,10 @@ public final class WatchSession {
     return live > 0;
   }
 
-  /** Returns whether a watcher has all events up to the hub's revision, and has started (W4). */
+  /**
+   * Returns whether a watcher has reached its start revision and has been sent all events up to the
+   * hub's revision (W4).
+   */
   private boolean isUpToDate(Watcher watcher) {
     return watcher.state() == Watcher.State.SYNCED
         && watcher.pending().isEmpty()
@@ -231,7 +237,7 @@ public final class WatchSession {
     progressTimer = hub.loop().timer(progressIntervalNs, this::notifyProgress);
   }
 
-  /** Continues the blocked watchers, because the stream is no longer full. */
+  /** Resumes the blocked watchers, because the stream is no longer full. */
   public void drained() {
     outbox.resume();
     if (!closed && !blocked.isEmpty()) {
@@ -261,12 +267,15 @@ public final class WatchSession {
     }
   }
 
-  /** Number of watchers that are not closed. */
+  /** Returns the number of watchers that are not closed. */
   public int watcherCount() {
     return watchers.size();
   }
 
-  /** Returns whether compaction has left the history that every watcher needs on a new stream. */
+  /**
+   * Returns whether every watcher could resume on a new stream, because the history that it would
+   * need has not been compacted.
+   */
   public boolean isResumable() {
     long compactRevision = hub.compactRevision();
     return watchers.values().stream()
@@ -283,12 +292,12 @@ public final class WatchSession {
     watcher.leaveTrees(Watcher.State.CLOSED);
   }
 
-  /** Number of responses to requests that wait for the end of a large response. */
+  /** Returns the number of control responses that are waiting for a large response to finish. */
   public int deferredResponses() {
     return outbox.deferredCount();
   }
 
-  /** Names the client of the stream; the member's own streams have none. */
+  /** Sets the stream's client. The member's own streams have none. */
   public void setClient(WatchClient client) {
     this.client = client;
   }
@@ -302,24 +311,27 @@ public final class WatchSession {
   }
 
   /**
-   * Sends a watcher, which is in no group, its share of a large revision.
+   * Sends a watcher its share of a large revision. The watcher must not be in a group.
    *
-   * @param pin keeps the revision; is closed when it has been sent
+   * @param pin protects the revision; closed once the share has been sent
    */
   void sendLarge(RevisionShares.Share share, PinRegistry.@Nullable Pin pin) {
     share.watcher.leaveTrees(Watcher.State.SENDING);
     outbox.add(new LargeResponse(hub, responses, share, pin));
   }
 
-  /** Suspends an unsynced watcher, which is in no group, until the stream is no longer full. */
+  /**
+   * Suspends an unsynced watcher until the stream is no longer full. The watcher must not be in a
+   * group.
+   */
   void block(Watcher watcher) {
     watcher.leaveTrees(Watcher.State.BLOCKED);
     blocked.add(watcher);
   }
 
   /**
-   * Cancels a watcher, which is in no group, because events that it needs were compacted. As in
-   * etcd, its id stays in use.
+   * Cancels a watcher because events that it needs have been compacted. The watcher must not be in
+   * a group. As in etcd, its ID remains in use.
    */
   void cancelCompacted(Watcher watcher, long compactRevision) {
     watcher.leaveTrees(Watcher.State.COMPACTED);

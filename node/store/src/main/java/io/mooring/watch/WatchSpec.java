@@ -3,15 +3,15 @@ package io.mooring.watch;
 import io.mooring.machine.mvcc.KeyRange;
 
 /**
- * A client's request to create a watcher: etcd's {@code WatchCreateRequest}.
+ * A client's request to create a watcher, corresponding to etcd's {@code WatchCreateRequest}.
  *
- * @param watchId id of the watcher; 0 lets the server choose one
- * @param range keys to watch; an empty range is refused
- * @param startRevision first revision of interest; 0 starts with the next one, a negative revision
- *     is refused
- * @param noPut whether to leave out puts
- * @param noDelete whether to leave out deletes
- * @param prevKv whether to add previous values
+ * @param watchId the watcher's ID, or 0 to let the server choose one
+ * @param range the keys to watch. An empty range is rejected
+ * @param startRevision the first revision of interest, or 0 for the next revision. A negative
+ *     revision is rejected
+ * @param noPut whether to filter out puts
+ * @param noDelete whether to filter out deletes
+ * @param prevKv whether to include previous values
  * @param progressNotify whether to send progress notifications while there are no events
  * @param fragment whether to split large responses
  */
@@ -25,10 +25,13 @@ public record WatchSpec(
     boolean progressNotify,
     boolean fragment) {
 
-  /** Heap of a watcher without its keys: the object and its entries in session and tree. */
+  /**
+   * Heap used by a watcher, excluding its keys: the object itself, and its entries in the session
+   * and the tree.
+   */
   private static final int WATCHER_BYTES = 450;
 
-  /** Returns the heap that a watcher takes. */
+  /** Returns the heap that the watcher uses. */
   long heapBytes() {
     byte[] to = range.to();
     return WATCHER_BYTES + (long) range.from().length + (to == null ? 0 : to.length);

@@ -2,24 +2,24 @@ package io.mooring.watch;
 
 import io.mooring.base.WireBuffer;
 
-/** The outgoing half of a client's watch stream. Confined to the hub's loop. */
+/** The outgoing half of a client's watch stream. Confined to the hub's event loop. */
 public interface WatchStream {
 
   /**
-   * Returns whether the client reads too slowly. Control messages may still be written; events wait
-   * in the engine until {@link WatchSession#drained}.
+   * Returns whether the client is reading too slowly. Control messages may still be written, but
+   * events wait in the engine until {@link WatchSession#drained} is called.
    */
   boolean full();
 
   /**
-   * Returns whether the member has memory for a response with events. If not, the stream is {@link
-   * #full} until it has.
+   * Returns whether the member has memory for a response with events. If not, the stream stays
+   * {@link #full} until memory is available.
    */
   default boolean admits(long responseBytes) {
     return true;
   }
 
-  /** Writes an encoded {@code WatchResponse}; no effect after the stream has closed. */
+  /** Writes an encoded {@code WatchResponse}. Has no effect once the stream has closed. */
   void write(WireBuffer response);
 
   /** Returns the size of the largest response that {@link #begin} accepts. */
@@ -28,14 +28,14 @@ public interface WatchStream {
   }
 
   /**
-   * Begins a response that is written in parts, with nothing else between them. By default the
-   * parts are joined in memory.
+   * Starts a response that is written in parts, with nothing else in between. By default, the parts
+   * are joined in memory.
    */
   default PartialResponse begin(int responseBytes) {
     return new JoinedResponse(this, responseBytes);
   }
 
-  /** A response that ends with the part that completes its size. */
+  /** A response that is written in parts, and is complete once they add up to its declared size. */
   interface PartialResponse {
 
     /**
@@ -45,7 +45,10 @@ public interface WatchStream {
      */
     boolean tryWrite(WireBuffer part);
 
-    /** Gives up an incomplete response. The stream closes if the client has got some of it. */
+    /**
+     * Abandons an incomplete response. If the client has already received part of it, the stream
+     * closes.
+     */
     void abandon();
   }
 }

@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watcher: what it wants and how far it has got. A synced watcher is always at the hub's
- * revision. An unsynced one only knows the next revision that it needs; the events themselves stay
- * in the engine.
+ * One watcher's request and position. A synced watcher is always at the hub's revision. An unsynced
+ * watcher tracks only the next revision that it needs, and the events themselves stay in the
+ * engine.
  *
  * <pre>
  *   create --> SYNCED <------------------------------+
@@ -21,25 +21,25 @@ import org.jspecify.annotations.Nullable;
  *     |          +------------------------------------+
  *     |          +--- a large revision ---> SENDING --+ (or back to CATCHING_UP)
  *     |          | its next revision was compacted
- *     +------> COMPACTED (its id stays taken)           any --> CLOSED
+ *     +------> COMPACTED (its ID stays taken)           any --> CLOSED
  * </pre>
  *
- * <p>Confined to the hub's loop.
+ * <p>Confined to the hub's event loop.
  */
 final class Watcher {
 
   enum State {
-    /** Gets events when they arrive at the hub. */
+    /** Receives events as they arrive at the hub. */
     SYNCED,
-    /** Reads history, as a member of a group. */
+    /** Reads history as part of a group. */
     CATCHING_UP,
-    /** Waits until its stream is no longer full; then it reads history. */
+    /** Waits until its stream is no longer full, and then reads history. */
     BLOCKED,
-    /** Gets a revision that is too large for memory, from a {@link LargeResponse}. */
+    /** Receives a revision that is too large to keep in memory, through a {@link LargeResponse}. */
     SENDING,
-    /** Canceled because compaction has removed events that it needed. */
+    /** Canceled because compaction removed events that it needed. */
     COMPACTED,
-    /** Canceled by the client, or its stream has closed. */
+    /** Canceled for any other reason, or its stream has closed. */
     CLOSED
   }
 
@@ -84,14 +84,14 @@ final class Watcher {
   }
 
   /**
-   * Lowest revision whose events the watcher still accepts. While it catches up, the position of
-   * its group may be higher.
+   * Returns the lowest revision whose events the watcher still accepts. While it is catching up,
+   * its group's position may be higher.
    */
   long minRevision() {
     return minRevision;
   }
 
-  /** Sets {@link #minRevision}, which never falls. */
+  /** Sets {@link #minRevision}, which must never decrease. */
   void raiseMinRevision(long revision) {
     Check.that(revision >= minRevision, "a watcher's position fell (W1)", minRevision, revision);
     minRevision = revision;
@@ -120,22 +120,25 @@ final class Watcher {
     return wants(change.delete());
   }
 
-  /** Returns whether the watcher's filters accept deletes, or else puts. Any thread. */
+  /**
+   * Returns whether the watcher's filters accept a delete or, if {@code delete} is false, a put.
+   * May be called on any thread.
+   */
   boolean wants(boolean delete) {
     return delete ? !spec.noDelete() : !spec.noPut();
   }
 
   /**
-   * Adds an event that the watcher gets in this turn.
+   * Adds an event to the watcher's next response.
    *
-   * @return whether it is the first
+   * @return whether it is the first pending event
    */
   boolean addPending(SharedEvent event) {
     pending.add(event);
     return pending.size() == 1;
   }
 
-  /** Returns the events that the watcher gets in this turn, in order. */
+  /** Returns the events for the watcher's next response, in order. */
   List<SharedEvent> pending() {
     return pending;
   }
@@ -160,7 +163,9 @@ final class Watcher {
     return false;
   }
 
-  /** Returns whether the watcher got no event since the last progress interval began. */
+  /**
+   * Returns whether the watcher has received no event since the current progress interval began.
+   */
   boolean isIdle() {
     return idle;
   }
@@ -181,7 +186,7 @@ final class Watcher {
     treeEntry = entry;
   }
 
-  /** Sets a state in which the watcher is in no tree. */
+  /** Moves to a state in which the watcher is not in any tree. */
   void leaveTrees(State next) {
     Check.that(
         next != State.SYNCED && next != State.CATCHING_UP,

@@ -7,18 +7,21 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * A client's stream that watches some keys, for operators.
+ * Describes a client stream that watches certain keys, for operators.
  *
- * @param watched what its watchers of those keys watch
- * @param others what its further watchers watch, as far as the caller has asked for that
+ * @param watched the ranges of its watchers that overlap those keys
+ * @param others the ranges of its watchers that match the caller's additional predicate
  */
 public record WatchingStream(
     String address, String user, List<KeyRange> watched, List<KeyRange> others) {
 
-  /** No further stream is examined after this many watchers, so that the loop is not held up. */
+  /** The search stops after this many watchers, to avoid stalling the event loop. */
   private static final int MAX_EXAMINED = 200_000;
 
-  /** Returns the streams of a hub that watch one of some keys. On the hub's loop. */
+  /**
+   * Returns a hub's streams that watch a range overlapping {@code keys}. Must be called on the
+   * hub's event loop.
+   */
   public static List<WatchingStream> of(
       WatchHub hub, List<KeyRange> keys, Predicate<KeyRange> other) {
     Check.that(hub.loop().isCurrent(), "a hub was used outside of its loop");
@@ -28,7 +31,8 @@ public record WatchingStream(
       WatchClient client = session.client();
       if (client != null && examined < MAX_EXAMINED) {
         examined += session.watcherCount();
-        // An instance watches its own key, which does not make it a caller of its service.
+        // Ignore single-key watchers. An instance watches its own key, which does not make it a
+        // consumer of its service.
         List<KeyRange> watched =
             ranges(session, range -> !range.point() && keys.stream().anyMatch(range::overlaps));
         if (!watched.isEmpty()) {

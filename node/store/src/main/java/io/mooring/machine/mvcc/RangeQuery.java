@@ -15,19 +15,19 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of a Range request, except its revision. Unary ranges, streamed ranges and ranges in
- * transactions all use this one interpretation of etcd's options.
+ * The options of a Range request, other than its revision. Unary ranges, streamed ranges and ranges
+ * in transactions all share this interpretation of etcd's options.
  *
- * @param keys the range of keys
- * @param limit maximum number of key-values in the reply, 0 for all
- * @param countOnly only the count; limit and filters do not matter then
- * @param keysOnly without values
- * @param leaseShown whether {@code keysOnly} includes the lease: etcd 3.7 serves such a range from
- *     its index, which has no leases, unless it sorts by value
- * @param counted whether the reply needs the count; the pages of a streamed range do not
- * @param order as requested
- * @param target as requested
- * @param filter bounds of mod and create revisions
+ * @param keys the key range
+ * @param limit the maximum number of key-values in the response, or 0 for no limit
+ * @param countOnly whether to return only the count, which ignores the limit and filters
+ * @param keysOnly whether to omit values
+ * @param leaseShown whether a {@code keysOnly} response includes leases. Unless it sorts by value,
+ *     etcd 3.7 serves such a range from its index, which has no leases
+ * @param counted whether the response needs the count. The pages of a streamed range do not
+ * @param order the requested sort order
+ * @param target the requested sort target
+ * @param filter the bounds on mod and create revisions
  */
 public record RangeQuery(
     KeyRange keys,
@@ -42,15 +42,15 @@ public record RangeQuery(
 
   /** How the key-values are sorted. */
   enum Plan {
-    /** The order of the cursor is that of the reply, so nothing is collected. */
+    /** The cursor's order is already the response order, so nothing is buffered. */
     STREAM,
-    /** The first {@code limit + 1} in key order are sorted, then cut to the limit. */
+    /** The first {@code limit + 1} in key order are sorted, and then truncated to the limit. */
     WINDOW,
-    /** All that pass the filters are sorted, then cut to the limit. */
+    /** All that pass the filters are sorted, and then truncated to the limit. */
     SORT
   }
 
-  /** Inclusive bounds of revisions; 0 for no bound. */
+  /** Inclusive revision bounds, where 0 means unbounded. */
   record Filter(long minMod, long maxMod, long minCreate, long maxCreate) {
 
     static final Filter NONE = new Filter(0, 0, 0, 0);
@@ -63,7 +63,7 @@ public record RangeQuery(
     }
   }
 
-  /** Returns the query of a validated request. */
+  /** Returns the query for a validated request. */
   public static RangeQuery of(RangeRequest request) {
     Filter filter =
         new Filter(
@@ -83,7 +83,7 @@ public record RangeQuery(
         filter.equals(Filter.NONE) ? Filter.NONE : filter);
   }
 
-  /** Returns a query for all key-values of a range, in key order, without count. */
+  /** Returns a query for all key-values in a range, in key order and without a count. */
   static RangeQuery all(ByteString key, ByteString rangeEnd) {
     return new RangeQuery(
         KeyRange.of(key, rangeEnd),
@@ -99,10 +99,10 @@ public record RangeQuery(
 
   /**
    * Returns the query for one page of this query, which must be in key order. Streamed ranges send
-   * one page after the other, without count.
+   * their pages in sequence, without counts.
    *
-   * @param from first key of the page, right after the last key sent
-   * @param pageLimit maximum number of key-values, 1 or more
+   * @param from the page's first key, which immediately follows the last key sent
+   * @param pageLimit the maximum number of key-values; at least 1
    */
   public RangeQuery page(byte[] from, long pageLimit) {
     Check.that(!sorted(), "a page needs a range in key order");
@@ -119,8 +119,8 @@ public record RangeQuery(
   }
 
   /**
-   * Returns why a revision cannot be read, or null. For requests outside transactions, where 0 and
-   * below mean the newest revision.
+   * Returns the error if a revision cannot be read, or null if it can. For requests outside
+   * transactions, where 0 or less means the latest revision.
    */
   public static @Nullable WireError refuseRevision(
       long requested, long currentRevision, long compactRevision) {
@@ -131,22 +131,22 @@ public record RangeQuery(
   }
 
   /**
-   * Runs the whole query at once; {@link RangeScan} does it in slices.
+   * Runs the whole query in one call. Use {@link RangeScan} to run it in slices.
    *
-   * @param atRevision a readable main revision, or {@link Long#MAX_VALUE} for the newest
+   * @param atRevision a readable main revision, or {@link Long#MAX_VALUE} for the latest
    */
   public RangeResult run(VersionReader reader, long atRevision, RangeSink sink) {
     try (RangeScan scan = new RangeScan(this, reader, atRevision, sink)) {
       while (!scan.advance(Integer.MAX_VALUE, Long.MAX_VALUE)) {
-        // The count is a slice of its own.
+        // Counting takes a separate slice.
       }
       return scan.result();
     }
   }
 
   /**
-   * Runs a query for a single key, whose version has been read already; null if the key does not
-   * exist.
+   * Runs a single-key query on a version that has already been read. {@code version} is null if the
+   * key does not exist.
    */
   public RangeResult answerPoint(@Nullable Version version, RangeSink sink) {
     if (version == null) {
@@ -163,37 +163,38 @@ public record RangeQuery(
     return !countOnly && (!keysOnly || target == SortTarget.VALUE);
   }
 
-  /** Returns whether the reply has another order than the keys. */
+  /** Returns whether the response must be sorted, because it is not in ascending key order. */
   public boolean sorted() {
     return !keys.point() && plan() != Plan.STREAM;
   }
 
-  /** Returns whether filters may leave out key-values. */
-  @SuppressWarnings("ReferenceEquality") // identity is meant
+  /** Returns whether the query has revision filters. */
+  @SuppressWarnings("ReferenceEquality") // the identity comparison is intentional
   public boolean filtered() {
     return filter != Filter.NONE;
   }
 
   /**
-   * Returns the maximum number of keys to scan: for an implied sort the limit and one more, else
-   * all.
+   * Returns the maximum number of keys to scan: the limit plus one for an implicit sort, and
+   * otherwise unlimited.
    */
   long scanLimit() {
     return plan() == Plan.WINDOW && limit < Long.MAX_VALUE ? limit + 1 : Long.MAX_VALUE;
   }
 
-  @SuppressWarnings("ReferenceEquality") // identity is meant
+  @SuppressWarnings("ReferenceEquality") // the identity comparison is intentional
   private Plan plan() {
     if (target == SortTarget.KEY && order != SortOrder.DESCEND) {
       return Plan.STREAM;
     }
-    // etcd applies the limit before an implied sort, but after an explicit one or a filter.
+    // etcd applies the limit before an implicit sort, but after an explicit sort or a filter.
     boolean implied = order == SortOrder.NONE && filter == Filter.NONE;
     return implied && limit > 0 ? Plan.WINDOW : Plan.SORT;
   }
 
   /**
-   * Encodes a cursor's version for {@link #keysOnly}. An old lease can cost a read of the store.
+   * Encodes a cursor's version for {@link #keysOnly}. Getting the lease of an old version can cost
+   * a store read.
    */
   byte[] encodedKeyOnly(VersionCursor at) {
     return KeyValueCodec.encodeKeyOnly(
@@ -204,7 +205,7 @@ public record RangeQuery(
         leaseShown ? at.leaseId() : 0);
   }
 
-  /** Returns the bytes of a version in the reply. */
+  /** Returns a version's encoding for the response. */
   byte[] encoded(Version version) {
     byte[] payload = version.payload();
     if (!keysOnly && payload != null) {

@@ -1,9 +1,9 @@
 package io.mooring.machine.mvcc;
 
 /**
- * The fields of a Range reply besides its key-values.
+ * The fields of a Range response other than its key-values.
  *
- * @param count number of keys in the range at that revision, regardless of limit and filters
- * @param more whether the limit left out key-values that pass the filters
+ * @param count the number of keys in the range at that revision, ignoring the limit and filters
+ * @param more whether the limit excluded key-values that pass the filters
  */
 public record RangeResult(long count, boolean more) {}

@@ -9,11 +9,11 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a {@link RangeQuery} in slices. Between them it holds a cursor and, only for a sorted reply,
- * the key-values that the reply may need. A reply in key order collects nothing.
+ * Runs a {@link RangeQuery} in slices. Between slices it holds a cursor and, for a sorted response
+ * only, the candidate key-values. A response in key order buffers nothing.
  *
- * <p>Used by one thread at a time. Between slices it may move to another thread, together with its
- * reader. It does not close the reader; close the scan first.
+ * <p>Only one thread may use a scan at a time, but between slices it may move to another thread
+ * together with its reader. It does not close the reader, and must be closed first.
  */
 public final class RangeScan implements AutoCloseable {
 
@@ -46,9 +46,9 @@ public final class RangeScan implements AutoCloseable {
   private long bytesLeft;
 
   /**
-   * Begins a query.
+   * Creates a scan.
    *
-   * @param atRevision a readable main revision, or {@link Long#MAX_VALUE} for the newest
+   * @param atRevision a readable main revision, or {@link Long#MAX_VALUE} for the latest
    */
   public RangeScan(RangeQuery query, VersionReader reader, long atRevision, RangeSink sink) {
     this.query = query;
@@ -62,11 +62,11 @@ public final class RangeScan implements AutoCloseable {
   }
 
   /**
-   * Runs one slice. If a count is pending when a slice begins, that slice does the count, see
-   * {@link #countPending()}.
+   * Runs one slice. If a count is pending when the slice starts, the slice performs it; see {@link
+   * #countPending()}.
    *
-   * @param maxKeys maximum number of keys to scan or deliver, 1 or more
-   * @param maxBytes bytes after which no further key-value is collected or delivered
+   * @param maxKeys the maximum number of keys to scan or deliver; at least 1
+   * @param maxBytes the slice ends once it has collected or delivered this many bytes
    * @return whether the query is done and {@link #result()} is available
    */
   public boolean advance(int maxKeys, long maxBytes) {
@@ -86,24 +86,24 @@ public final class RangeScan implements AutoCloseable {
   }
 
   /**
-   * Returns whether the next slice counts keys. This may take as long as scanning them, so it must
-   * not run on an event loop unless the range is known to be small.
+   * Returns whether the next slice will count keys. Counting may take as long as scanning, so it
+   * must not run on an event loop unless the range is known to be small.
    */
   public boolean countPending() {
     return phase == Phase.COUNT;
   }
 
-  /** Returns the heap bytes that a sort retains between slices; 0 without a sort. */
+  /** Returns the heap bytes that the sort retains between slices, or 0 if there is no sort. */
   public long heldBytes() {
     return sorter == null ? 0 : sorter.heldBytes();
   }
 
-  /** Returns the bytes of the key-values delivered so far. */
+  /** Returns the size of the key-values delivered so far. */
   long deliveredBytes() {
     return deliveredBytes;
   }
 
-  /** Returns count and {@code more}, after the last slice. */
+  /** Returns the count and {@code more}. Available after the last slice. */
   public RangeResult result() {
     Check.that(phase == Phase.DONE, "result of an unfinished range");
     return new RangeResult(scanned, more);
@@ -146,10 +146,7 @@ public final class RangeScan implements AutoCloseable {
     }
   }
 
-  /**
-   * Processes the cursor's version; returns false if the limit leaves out this one and all after
-   * it.
-   */
+  /** Processes the cursor's version. Returns false if the limit excludes it and all later ones. */
   private boolean accept(VersionCursor at) {
     if (!query.filter().passes(at.createRevision(), at.modRevision())) {
       return true;
@@ -183,7 +180,7 @@ public final class RangeScan implements AutoCloseable {
     }
   }
 
-  @SuppressWarnings("ReferenceEquality") // identity is meant
+  @SuppressWarnings("ReferenceEquality") // the identity comparison is intentional
   private void emit() {
     RangeSorter sorted = Check.present(sorter, "nothing was sorted");
     while (keysLeft > 0 && bytesLeft > 0) {
@@ -198,7 +195,10 @@ public final class RangeScan implements AutoCloseable {
     }
   }
 
-  /** Returns the bytes of a sorted version in the reply. Its payload may have to be read again. */
+  /**
+   * Returns a sorted version's encoding for the response, rereading its payload if the sorter did
+   * not keep it.
+   */
   static ByteBuffer encoded(
       RangeQuery query, Version sorted, VersionReader reader, long atRevision) {
     Version whole = sorted;

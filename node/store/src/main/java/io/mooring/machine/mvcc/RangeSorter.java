@@ -11,14 +11,14 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sorts the versions of a range. With a limit it keeps only that many, the best so far, and without
- * payloads; the payloads of the final ones are read again. So "the newest of a million keys" needs
- * memory for one key. Equal versions are in ascending key order, whatever the requested order; etcd
- * does not define theirs.
+ * Sorts the versions in a range. With a limit of N, it keeps only the top N so far, without their
+ * payloads, which are reread for the final result. Finding the newest of a million keys therefore
+ * needs memory for just one. Ties are in ascending key order regardless of the requested order;
+ * etcd leaves their order undefined.
  */
 final class RangeSorter {
 
-  /** A collected version, and the position of its value for a sort by value. */
+  /** A collected version and, when sorting by value, the location of the value in its payload. */
   record Item(Version version, int valueStart, int valueEnd) {}
 
   private final SortTarget target;
@@ -27,20 +27,20 @@ final class RangeSorter {
   private final int keep;
   private final Comparator<Item> order;
 
-  /** The worst one is first, because it is the next to be replaced. */
+  /** The worst item is at the head, because it is the next to be evicted. */
   private final PriorityQueue<Item> best;
 
-  /** Heap bytes of a collected version besides its key and payload. */
+  /** Heap used by a collected version, excluding its key and payload. */
   private static final int ITEM_BYTES = 160;
 
-  /** Collects only versions after this one; null for the first part. */
+  /** Only versions that sort after this item are collected. Null for the first part. */
   private final @Nullable Item after;
 
   private final long maxBytes;
 
   /**
-   * The first version that {@link #maxBytes} has excluded; neither it nor any after it is
-   * collected.
+   * The first item in sort order that was evicted to stay within {@link #maxBytes}. Nothing at or
+   * after it is collected.
    */
   private @Nullable Item ceiling;
 
@@ -50,7 +50,7 @@ final class RangeSorter {
   private @Nullable Item last;
   private int next;
 
-  /** Creates a sorter of a whole reply. */
+  /** Creates a sorter for a whole response. */
   RangeSorter(RangeQuery query) {
     this(query, query.limit(), query.limit() == 0, Long.MAX_VALUE, null);
   }
@@ -68,18 +68,18 @@ final class RangeSorter {
   }
 
   /**
-   * Creates a sorter of the next part of a reply, for callers that scan the range once for each
+   * Creates a sorter for the next part of a response, for callers that scan the range once per
    * part.
    *
-   * @param limit maximum number of key-values, 0 for all
-   * @param maxBytes heap bytes after which the rest is left to a later part
-   * @param after the last item of the part before, or null for the first part
+   * @param limit the maximum number of key-values, or 0 for no limit
+   * @param maxBytes the heap limit, beyond which versions are left for a later part
+   * @param after the last item of the previous part, or null for the first part
    */
   static RangeSorter part(RangeQuery query, long limit, long maxBytes, @Nullable Item after) {
     return new RangeSorter(query, limit, false, maxBytes, after);
   }
 
-  /** Adds the version of a cursor, if it belongs to the best. */
+  /** Offers the cursor's version, which is kept only if it is among the best so far. */
   void add(VersionCursor at) {
     offered++;
     Item worst = best.size() < keep ? ceiling : best.peek();
@@ -107,12 +107,12 @@ final class RangeSorter {
     return worst;
   }
 
-  /** Returns whether {@code maxBytes} has left something to a later part. */
+  /** Returns whether {@code maxBytes} forced any version into a later part. */
   boolean truncatedByBytes() {
     return ceiling != null;
   }
 
-  /** Returns the number of versions added, whether or not they were kept. */
+  /** Returns the number of versions offered, whether or not they were kept. */
   long offered() {
     return offered;
   }
@@ -122,7 +122,9 @@ final class RangeSorter {
     return last;
   }
 
-  /** Returns the approximate heap bytes of the versions that are collected and not polled yet. */
+  /**
+   * Returns the approximate heap bytes of the versions that have been collected but not yet polled.
+   */
   long heldBytes() {
     return heldBytes;
   }
@@ -133,9 +135,9 @@ final class RangeSorter {
   }
 
   /**
-   * Ends the collection and sorts it.
+   * Stops collecting, and sorts the collected versions.
    *
-   * @return whether the limit left something out
+   * @return whether the limit excluded any version
    */
   boolean finish() {
     Item[] items = best.toArray(new Item[0]);
@@ -146,7 +148,8 @@ final class RangeSorter {
   }
 
   /**
-   * Returns the next version in order, or null at the end. Its payload may have to be read again.
+   * Returns the next version in order, or null at the end. The caller may have to reread its
+   * payload.
    */
   @Nullable Version poll() {
     Item[] items = Check.present(sorted, "polled before the sort");
@@ -160,7 +163,7 @@ final class RangeSorter {
     return item.version();
   }
 
-  /** Compares numbers only, before anything is copied. */
+  /** A quick rejection test that compares only numbers, so that nothing has to be copied. */
   private boolean cannotEnter(VersionCursor at, Item worst) {
     return compareNumbers(at, worst) > 0;
   }
@@ -169,7 +172,10 @@ final class RangeSorter {
     return compareNumbers(at, item) < 0;
   }
 
-  /** Compares a cursor and an item by number; 0 if the numbers do not decide. */
+  /**
+   * Compares the cursor's version with an item by the numeric sort target. Returns 0 for a tie or a
+   * non-numeric target.
+   */
   private int compareNumbers(VersionCursor at, Item item) {
     long mine;
     switch (target) {

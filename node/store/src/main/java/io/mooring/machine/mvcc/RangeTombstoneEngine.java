@@ -23,27 +23,28 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows an engine as it will be after a large delete, while another thread still deletes the keys
- * one by one. A range tombstone hides them, and all other changes stay on the heap.
+ * Presents an engine as it will be after a large delete, while another thread is still deleting the
+ * keys one by one. A range tombstone hides those keys, and all other changes are kept on the heap.
  *
  * <pre>
  *   revision       … 7 | 8                | 9  10  11
  *   this engine        | range tombstone  | changes on the heap
- *   base engine    … 7 | a tombstone for each key, then the same changes: it follows later
+ *   base engine    … 7 | one tombstone per key, then the same changes, all written later
  * </pre>
  *
- * <p>The base engine answers for every revision that it has reached. Once it has caught up, this
- * engine only passes calls on, so views that still refer to it stay usable. Nothing here is stored:
- * after a crash the log brings the base engine forward as usual.
+ * <p>The base engine serves every revision that it has reached. Once it has caught up, this engine
+ * simply delegates to it, so views that still refer to this engine remain usable. Nothing here is
+ * persisted. After a crash, the base engine catches up from the Raft log as usual.
  *
- * <p>The number of keys and bytes in {@link #state} is that of the moment before the first delete.
+ * <p>Until the base engine catches up, {@link #state} reports the key count and size from before
+ * the first delete.
  */
 public final class RangeTombstoneEngine implements MvccEngine {
 
-  /** Estimated heap size of a change or a table row without its key and value. */
+  /** Estimated heap size of a change or table row, excluding its key and value. */
   private static final int ROW_BYTES = 200;
 
-  /** Everything that was committed to this engine. Immutable. */
+  /** Everything that has been committed to this engine. Immutable. */
   private record Root(
       EngineState state,
       RangeTombstones tombstones,
@@ -56,8 +57,8 @@ public final class RangeTombstoneEngine implements MvccEngine {
   private long heapBytes;
 
   /**
-   * Begins with the content of an engine that has no open batch. The caller goes on to repeat each
-   * commit of this engine in that one; never the other way round.
+   * Starts from the content of an engine that has no open batch. The caller must then replay each
+   * commit to this engine on the base engine, which must never be ahead.
    */
   public RangeTombstoneEngine(MvccEngine base) {
     this.base = base;
@@ -81,12 +82,12 @@ public final class RangeTombstoneEngine implements MvccEngine {
     return base;
   }
 
-  /** Returns the estimated heap size of all changes. Apply thread. */
+  /** Returns the estimated heap size of all changes. Must be called on the apply thread. */
   public long heapBytes() {
     return heapBytes;
   }
 
-  /** Returns the number of range tombstones; each makes reads a little slower. */
+  /** Returns the number of range tombstones, each of which slows down reads slightly. */
   public int tombstoneCount() {
     return root.tombstones().all().size();
   }
@@ -103,7 +104,10 @@ public final class RangeTombstoneEngine implements MvccEngine {
     return begin(List.of());
   }
 
-  /** Begins a batch in which a {@link KeyWriter} deletes some targets by a range tombstone each. */
+  /**
+   * Starts a batch in which a {@link KeyWriter} deletes each of the given targets with a range
+   * tombstone.
+   */
   public Batch begin(List<DeleteTarget> large) {
     return new Batch(base.snapshot(), root, large);
   }
@@ -135,17 +139,18 @@ public final class RangeTombstoneEngine implements MvccEngine {
     return later.hide(key, version == null ? 0 : version.leaseId()) ? Peek.ABSENT : stored;
   }
 
-  /** Does nothing: the maintenance of the base engine belongs to the thread that writes to it. */
+  /** Does nothing, because the thread that writes to the base engine also maintains it. */
   @Override
   public boolean maintain() {
     return false;
   }
 
-  /** Does nothing: the base engine is closed by its owner. */
+  /** Does nothing, because the base engine is closed by its owner. */
   @Override
   public void close() {}
 
-  // Only the base engine has a disk. Its indexes are lower, so the log keeps what is on the heap.
+  // Only the base engine is persistent. Its indexes are lower, so the Raft log retains the entries
+  // whose changes exist only on the heap.
 
   @Override
   public String name() {
@@ -167,7 +172,10 @@ public final class RangeTombstoneEngine implements MvccEngine {
     return base.format();
   }
 
-  /** A read that walks past the keys of a revoked lease is too long for an event loop. */
+  /**
+   * Returns false if a lease has been revoked, because a read that skips over its keys takes too
+   * long for an event loop.
+   */
   @Override
   public boolean heapResident() {
     return base.heapResident() && root.tombstones().leaseIds().length == 0;
@@ -198,7 +206,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
     return base.stats();
   }
 
-  /** Reads one root. */
+  /** A snapshot of one {@link Root}. */
   private static class Frozen extends RangeTombstoneReader implements Snapshot {
     private final Snapshot stored;
     private final Root seen;
@@ -240,7 +248,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
     }
   }
 
-  /** Reads one root with the changes of the batch. */
+  /** A write batch, whose reads see one {@link Root} plus the batch's own changes. */
   public final class Batch extends Frozen implements WriteBatch {
     private final List<DeleteTarget> large;
     private final TreeEditor<Change> newest;
@@ -260,7 +268,10 @@ public final class RangeTombstoneEngine implements MvccEngine {
       tables = seen.tables().edit();
     }
 
-    /** Returns the target for a range if that is one of the large ones and has a key, or null. */
+    /**
+     * Returns the large delete target for a range, or null if the range is not a target or contains
+     * no keys.
+     */
     @Nullable DeleteTarget largeRange(KeyRange keys) {
       for (DeleteTarget target : large) {
         KeyRange range = target.range();
@@ -273,15 +284,16 @@ public final class RangeTombstoneEngine implements MvccEngine {
       return null;
     }
 
-    /** Returns the target for a lease if that is one of the large ones, or null. */
+    /** Returns the large delete target for a lease, or null if the lease is not a target. */
     @Nullable DeleteTarget largeLease(long leaseId) {
       return large.stream().filter(target -> target.leaseId() == leaseId).findAny().orElse(null);
     }
 
     /**
-     * Deletes at least one key by a range tombstone.
+     * Writes a range tombstone, which must delete at least one key.
      *
-     * @return counts the keys that were in the target's range; valid while the batch is open
+     * @return a function that counts the keys that were in the target's range; valid while the
+     *     batch is open
      */
     LongSupplier hide(Revision at, DeleteTarget target) {
       tombstones = tombstones.with(new Tombstone(target, at));
@@ -294,7 +306,10 @@ public final class RangeTombstoneEngine implements MvccEngine {
       changed = changed == null ? keys : changed.span(keys);
     }
 
-    /** Returns a range with all keys that the batch changes; null if it has no range tombstone. */
+    /**
+     * Returns a range that contains every key changed by the batch, or null if the batch has
+     * written no range tombstone.
+     */
     public @Nullable KeyRange hiddenChanges() {
       return hid ? changed : null;
     }

@@ -22,12 +22,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of a {@link RangeTombstoneEngine}. The base engine answers for the revisions that it
- * has. For a later one, a key has its last change on the heap, or else its version in the base
- * engine; in both cases unless a later range tombstone hides it.
+ * Implements the reads of a {@link RangeTombstoneEngine}. The base engine serves the revisions that
+ * it has reached. At a later revision, a key's version is its last change on the heap, or else its
+ * version in the base engine. In either case, a later range tombstone may hide it.
  *
- * <p>No read walks a deleted range. The keys of a revoked lease lie between others, so a range
- * walks past them. One thread at a time.
+ * <p>Reads never scan a deleted range. The keys of a revoked lease are interleaved with other keys,
+ * however, so a range has to skip them one by one. Only one thread may use a reader at a time.
  */
 abstract class RangeTombstoneReader implements VersionReader {
 
@@ -37,7 +37,7 @@ abstract class RangeTombstoneReader implements VersionReader {
   static final class Change extends HeapRow {
     final Version whole;
 
-    /** The change of the same key before this one, if that is on the heap. */
+    /** The previous change to the same key, if it is on the heap. */
     final @Nullable Change previous;
 
     Change(Version whole, @Nullable Change previous) {
@@ -52,7 +52,10 @@ abstract class RangeTombstoneReader implements VersionReader {
       this.previous = previous;
     }
 
-    /** Returns the last change of a key after a main revision and before a revision, or null. */
+    /**
+     * Returns a key's last change after main revision {@code afterMain} and before {@code before},
+     * or null.
+     */
     static @Nullable Change last(@Nullable Change newest, long afterMain, Revision before) {
       Change change = newest;
       while (change != null && change.compareRevision(before.main(), before.sub()) >= 0) {
@@ -61,13 +64,16 @@ abstract class RangeTombstoneReader implements VersionReader {
       return change == null || change.main <= afterMain ? null : change;
     }
 
-    /** Returns whether the key exists just before a revision, if this is its last change there. */
+    /**
+     * Returns whether the key exists immediately before a revision, given that this is its last
+     * change up to that point.
+     */
     boolean isAlive(RangeTombstones tombstones, Revision before) {
       return !tombstone()
           && !tombstones.between(new Revision(main, sub), before).hide(key, leaseId);
     }
 
-    /** Returns whether the key's first change after a main revision found it alive. */
+    /** Returns whether the key already existed when it was first changed after a main revision. */
     boolean existedAfter(long revision) {
       Change change = this;
       while (change.previous != null && change.previous.main > revision) {
@@ -78,15 +84,15 @@ abstract class RangeTombstoneReader implements VersionReader {
   }
 
   /**
-   * A row of a small table on the heap.
+   * A small table's row on the heap.
    *
-   * @param value null if the row is removed
-   * @param earlierTombstones number of range tombstones that were written before the row
+   * @param value null if the row has been deleted
+   * @param earlierTombstones the number of range tombstones written before the row
    */
-  @SuppressWarnings("ArrayRecordComponent") // frozen, and never compared
+  @SuppressWarnings("ArrayRecordComponent") // the arrays are never modified or compared
   record TableRow(byte[] key, byte @Nullable [] value, int earlierTombstones) {
 
-    /** All tables share one tree. */
+    /** Prefixes a row key with its table ID, because all tables share one tree. */
     static byte[] treeKey(Table table, byte[] key) {
       return ByteBuffer.allocate(1 + key.length).put((byte) table.id()).put(key).array();
     }
@@ -102,10 +108,10 @@ abstract class RangeTombstoneReader implements VersionReader {
 
   abstract RangeTombstones tombstones();
 
-  /** The newest change on the heap of each key. */
+  /** Returns each key's latest change on the heap. */
   abstract TreeReader<Change> newest();
 
-  /** All changes on the heap. */
+  /** Returns all changes on the heap. */
   abstract ChangeWindow<Change> history();
 
   abstract TreeReader<TableRow> tables();
@@ -114,12 +120,15 @@ abstract class RangeTombstoneReader implements VersionReader {
     return new Version(key, main, main, sub, 0, 0, NO_BYTES);
   }
 
-  /** Returns a revision after all changes of a main revision. */
+  /** Returns a revision that sorts after every change in a main revision. */
   static Revision endOf(long main) {
     return new Revision(main, Integer.MAX_VALUE);
   }
 
-  /** Returns the range tombstones before a revision that the base engine lacks. */
+  /**
+   * Returns the range tombstones that precede {@code before} and that the base engine has not
+   * applied yet.
+   */
   private RangeTombstones overBase(Revision before) {
     return tombstones().between(endOf(baseRevision), before);
   }
@@ -160,7 +169,9 @@ abstract class RangeTombstoneReader implements VersionReader {
         : count(new KeyRange(from, to, false), endOf(atRevision));
   }
 
-  /** Counts the keys of a range just before a revision that the base engine lacks. */
+  /**
+   * Counts the keys in a range immediately before a revision that the base engine has not reached.
+   */
   final long count(KeyRange keys, Revision before) {
     RangeTombstones later = overBase(before);
     long[] revoked = later.leaseIds();
@@ -214,7 +225,10 @@ abstract class RangeTombstoneReader implements VersionReader {
     return detaching(table, row.key(), later) == null ? row.value() : null;
   }
 
-  /** Returns the delete that has removed a row which attaches a key to a lease (L1), or null. */
+  /**
+   * For a row that attaches a key to a lease, returns the delete that removed it (L1). Returns null
+   * if there is none.
+   */
   private static @Nullable DeleteTarget detaching(Table table, byte[] row, RangeTombstones later) {
     return table == Table.LEASE_KEY
         ? later.hiding(LeaseRows.attachedKey(row), LeaseRows.attachedLease(row))
@@ -231,7 +245,7 @@ abstract class RangeTombstoneReader implements VersionReader {
     private @Nullable Change change;
     private @Nullable VersionCursor stored;
 
-    /** The key of {@link #stored}; null when that has been shown or skipped. */
+    /** The current key of {@link #stored}, or null once that key has been returned or skipped. */
     private byte @Nullable [] storedKey;
 
     Versions(KeyRange keys, Revision before, Function<KeyRange, VersionCursor> openStored) {
@@ -294,7 +308,10 @@ abstract class RangeTombstoneReader implements VersionReader {
     }
   }
 
-  /** The stored keys of a lease within a range. Only their keys and leases can be read. */
+  /**
+   * A cursor over a lease's stored keys within a range. Only the key and lease of each version are
+   * valid.
+   */
   private final class Attached extends MixedCursor {
     private final long leaseId;
     private final TableCursor rows;
@@ -317,8 +334,8 @@ abstract class RangeTombstoneReader implements VersionReader {
   }
 
   /**
-   * The changes of the base engine, and then those that it lacks. A range tombstone appears as a
-   * tombstone for each of its keys.
+   * A cursor over the base engine's changes, followed by those that it does not have yet. A range
+   * tombstone is expanded into one tombstone per key.
    */
   private final class Changes extends MixedCursor {
     private final Revision from;
@@ -328,7 +345,9 @@ abstract class RangeTombstoneReader implements VersionReader {
     private final ArrayDeque<Tombstone> deletes;
     private int position;
 
-    /** The keys of the first of {@link #deletes}, once the cursor has reached it. */
+    /**
+     * The keys deleted by the first element of {@link #deletes}, once the cursor has reached it.
+     */
     private @Nullable VersionCursor deletedKeys;
 
     private int nextSub;
@@ -401,7 +420,7 @@ abstract class RangeTombstoneReader implements VersionReader {
     }
   }
 
-  /** Merges the rows on the heap with the stored rows of a table. */
+  /** Merges a table's heap rows with its stored rows. */
   private final class TableRows implements TableCursor {
     private final Table table;
     private final byte @Nullable [] to;
@@ -450,7 +469,10 @@ abstract class RangeTombstoneReader implements VersionReader {
       return written.next() ? written.value() : null;
     }
 
-    /** Jumps over detached rows, of which one lease may have millions. */
+    /**
+     * Advances to the next stored row. Seeks past detached rows, because one lease may have
+     * millions.
+     */
     private byte @Nullable [] nextStoredKey() {
       while (stored.next()) {
         byte[] row = stored.key();

@@ -7,35 +7,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes that stand for very many tombstones each. One hides every older version of its keys.
- * Immutable.
+ * An immutable list of range tombstones. Each stands for a large number of per-key tombstones, and
+ * hides all older versions of its keys.
  *
- * @param all in the order of their revisions; few, since each question walks them
+ * @param all in revision order. The list must be short, because every query scans it
  */
 record RangeTombstones(List<Tombstone> all) {
 
   static final RangeTombstones NONE = new RangeTombstones(List.of());
 
   /**
-   * One such delete.
+   * One range tombstone.
    *
-   * @param at the revision of its first key; the others follow in key order
+   * @param at the revision at which its first key is deleted. The other keys follow in key order
    */
   record Tombstone(DeleteTarget target, Revision at) {}
 
-  /** Returns these and a later one. */
+  /** Returns a copy with a later tombstone appended. */
   RangeTombstones with(Tombstone next) {
     List<Tombstone> more = new ArrayList<>(all);
     more.add(next);
     return new RangeTombstones(more);
   }
 
-  /** Returns all but the first ones. */
+  /** Returns all but the first {@code count} tombstones. */
   RangeTombstones skip(int count) {
     return new RangeTombstones(all.subList(count, all.size()));
   }
 
-  /** Returns those between two revisions, both exclusive. */
+  /** Returns the tombstones strictly between two revisions. */
   RangeTombstones between(Revision after, Revision before) {
     int from = 0;
     while (from < all.size() && all.get(from).at().compareTo(after) <= 0) {
@@ -48,7 +48,10 @@ record RangeTombstones(List<Tombstone> all) {
     return from == to ? NONE : new RangeTombstones(all.subList(from, to));
   }
 
-  /** Returns the target of the first one that deletes a key with a lease (0 for none), or null. */
+  /**
+   * Returns the target of the first tombstone that deletes a key, or null if none does. {@code
+   * leaseId} is the key's lease, or 0 if it has none.
+   */
   @Nullable DeleteTarget hiding(byte[] key, long leaseId) {
     for (Tombstone tombstone : all) {
       if (tombstone.target().contains(key, leaseId)) {
@@ -62,7 +65,7 @@ record RangeTombstones(List<Tombstone> all) {
     return hiding(key, leaseId) != null;
   }
 
-  /** Returns the ids of the revoked leases, each once. */
+  /** Returns the distinct IDs of the revoked leases. */
   long[] leaseIds() {
     return all.stream()
         .mapToLong(tombstone -> tombstone.target().leaseId())

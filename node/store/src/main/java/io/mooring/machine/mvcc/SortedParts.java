@@ -8,12 +8,11 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers a sorted range in parts, with limited heap memory for a range of any size. Each part
- * scans the whole range, and collects only as many of the next key-values as fit. A million keys
- * sorted by revision take about twenty scans; with a limit of some thousand keys one scan is
- * enough.
+ * Delivers a sorted range of any size in parts, using bounded heap. Each part scans the whole
+ * range, and collects as many of the next key-values as fit. Sorting a million keys by revision
+ * takes about 20 scans, but with a limit of a few thousand keys, one scan is enough.
  *
- * <p>Used by one thread at a time. All readers passed to it must see the same revision.
+ * <p>Only one thread may use it at a time. All readers passed to it must see the same revision.
  */
 public final class SortedParts {
 
@@ -25,11 +24,11 @@ public final class SortedParts {
   private long count;
 
   /**
-   * Begins a range.
+   * Creates a sorted range.
    *
-   * @param query a query whose order is not that of the keys, see {@link RangeQuery#sorted}
+   * @param query a query that needs sorting; see {@link RangeQuery#sorted}
    * @param atRevision a readable main revision
-   * @param maxHeldBytes maximum size of one part on the heap
+   * @param maxHeldBytes the maximum heap size of one part
    */
   public SortedParts(RangeQuery query, long atRevision, long maxHeldBytes) {
     Check.that(query.sorted(), "parts of a range that needs no sort");
@@ -41,8 +40,8 @@ public final class SortedParts {
   /**
    * Delivers the next key-values.
    *
-   * @param maxBytes bytes after which no further key-value is delivered
-   * @return count and {@code more} after the last key-value, null before
+   * @param maxBytes delivery stops once it reaches this size
+   * @return the count and {@code more} after the last key-value, and null until then
    */
   public @Nullable RangeResult next(VersionReader reader, long maxBytes, RangeSink sink) {
     RangeSorter current = part == null ? scan(reader, null) : part;
@@ -64,7 +63,7 @@ public final class SortedParts {
     return null;
   }
 
-  /** Returns the heap bytes retained between two calls. */
+  /** Returns the heap bytes retained between calls. */
   public long heldBytes() {
     return part == null ? 0 : part.heldBytes();
   }

@@ -27,25 +27,25 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one valid transaction in three passes, as etcd does (server/etcdserver/txn):
+ * Runs one validated transaction in three passes, as etcd does (server/etcdserver/txn):
  *
  * <ol>
- *   <li>evaluate all compares, at every depth of the chosen branches, against the state before the
- *       transaction;
- *   <li>check all operations of these branches against the same state, and refuse the transaction
- *       if one fails;
- *   <li>execute the operations in order; each sees the ones before it.
+ *   <li>Evaluate all compares, at every depth of the chosen branches, against the state before the
+ *       transaction.
+ *   <li>Check all operations in those branches against the same state, and reject the transaction
+ *       if any check fails.
+ *   <li>Execute the operations in order, so that each sees the effects of the earlier ones.
  * </ol>
  *
- * <p>So nothing is written before the second pass has succeeded, and nothing is refused after it.
+ * <p>Nothing is written until the second pass has succeeded, and nothing is rejected after that.
  *
- * <p>The third pass reads only as much for the reply as its {@link InlineReadBudget} allows: little
- * on the apply thread, nothing if no caller waits, and nothing for a read-only transaction. The
- * rest is left to {@link DeferredReads}.
+ * <p>The third pass reads only as much of the response as its {@link InlineReadBudget} allows: a
+ * small amount on the apply thread, and nothing if no caller is waiting or the transaction is
+ * read-only. The rest is left to {@link DeferredReads}.
  */
 public final class Transaction {
 
-  /** The chosen branch of a transaction, and those of the transactions nested in it. */
+  /** A transaction's chosen branch, with the chosen branches of its nested transactions. */
   private record Branch(boolean succeeded, List<RequestOp> ops, List<Branch> nested) {}
 
   private final VersionReader reader;
@@ -77,10 +77,10 @@ public final class Transaction {
   /**
    * The result of a transaction.
    *
-   * @param response the reply without the outer header; null if refused, or if parts are still to
-   *     be read
-   * @param deferred the parts that are still to be read, together with the rest of the reply
-   * @param refusal null if the transaction was carried out
+   * @param response the response without its outer header; null if the transaction was rejected, or
+   *     if parts remain to be read
+   * @param deferred the parts that remain to be read, together with the rest of the response
+   * @param refusal null if the transaction was executed
    */
   public record Result(
       @Nullable TxnResponse response,
@@ -88,9 +88,9 @@ public final class Transaction {
       @Nullable WireError refusal) {}
 
   /**
-   * Executes a transaction with a writer that has not changed anything yet.
+   * Executes a transaction, using a writer that has not changed anything yet.
    *
-   * @param budget limits what is read for the reply
+   * @param budget limits what is read for the response
    */
   public static Result write(
       TxnRequest request,
@@ -107,9 +107,9 @@ public final class Transaction {
   }
 
   /**
-   * Evaluates a read-only transaction. All of its ranges become deferred reads.
+   * Evaluates a read-only transaction. All its ranges become deferred reads.
    *
-   * @param revision the current main revision of the state that is read
+   * @param revision the current main revision of the state being read
    */
   public static Result read(
       TxnRequest request, VersionReader reader, long revision, long compactRevision) {
@@ -146,7 +146,8 @@ public final class Transaction {
   }
 
   /**
-   * Returns why the first invalid operation, in depth-first order, cannot be carried out, or null.
+   * Returns the error for the first invalid operation in depth-first order, or null if all are
+   * valid.
    */
   private @Nullable WireError check(Branch branch) {
     int nested = 0;
@@ -166,7 +167,8 @@ public final class Transaction {
   }
 
   /**
-   * Unlike other ranges, a range in a transaction may request a negative revision, and is refused.
+   * Checks a range's revision. Unlike outside a transaction, a negative revision is rejected as
+   * compacted if it is below the compact revision.
    */
   private @Nullable WireError checkRevision(long requested) {
     if (requested > base) {
@@ -178,7 +180,7 @@ public final class Transaction {
   private TxnResponse execute(Branch branch, boolean inner) {
     TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(branch.succeeded());
     if (inner) {
-      // As in etcd, a nested transaction has a header, but an empty one.
+      // As in etcd, a nested transaction's header is present but empty.
       response.setHeader(ResponseHeader.getDefaultInstance());
     }
     int nested = 0;
@@ -239,7 +241,7 @@ public final class Transaction {
         .build();
   }
 
-  /** Defers the reads for an operation's reply; an empty response takes its place. */
+  /** Defers the reads for an operation's response, and returns an empty placeholder. */
   private ResponseOp defer(
       DeferredReads.Kind kind, RangeQuery query, long revision, int changesBefore) {
     deferred.add(
@@ -251,7 +253,7 @@ public final class Transaction {
     return Check.present(writer, "a read-only transaction writes");
   }
 
-  /** Returns a header with only the revision after the current operation. */
+  /** Returns a header that contains only the revision after the current operation. */
   private ResponseHeader header() {
     long revision = writer == null ? base : writer.revision();
     return ResponseHeader.newBuilder().setRevision(revision).build();
@@ -262,7 +264,7 @@ public final class Transaction {
 
     private Compares() {}
 
-    /** Returns whether all compares hold; an empty list holds. */
+    /** Returns whether all compares succeed, which is true for an empty list. */
     static boolean hold(List<Compare> compares, VersionReader reader, long atRevision) {
       for (Compare compare : compares) {
         if (!holds(compare, reader, atRevision)) {
@@ -292,7 +294,10 @@ public final class Transaction {
       }
     }
 
-    /** Compares a missing key: its numbers are 0, and it has no value that could be compared. */
+    /**
+     * Evaluates a compare on a missing key. Its numeric fields count as 0, and any compare by value
+     * fails.
+     */
     private static boolean absentHolds(Compare compare) {
       return compare.getTarget() != CompareTarget.VALUE
           && satisfies(compare, Long.compare(0, wanted(compare)));
@@ -317,7 +322,10 @@ public final class Transaction {
           .compare(KeyValueCodec.value(payload), wanted);
     }
 
-    /** Returns the number to compare with; 0 if the request set none, or one of another kind. */
+    /**
+     * Returns the number to compare against, or 0 if the request sets none for the compare's
+     * target.
+     */
     private static long wanted(Compare compare) {
       return switch (compare.getTarget()) {
         case VERSION -> compare.getVersion();

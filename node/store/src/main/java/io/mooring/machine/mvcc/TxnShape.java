@@ -8,12 +8,12 @@ import io.mooring.api.etcdserverpb.TxnRequest;
 import java.util.List;
 
 /**
- * Properties of a transaction that follow from its request alone, such as whether it only reads,
- * and its size for the quota.
+ * Properties of a transaction that depend only on its request, such as whether it is read-only and
+ * its size for the quota.
  */
 public final class TxnShape {
 
-  /** What etcd's quota charges for a put in addition to key and value. */
+  /** The overhead that etcd's quota charges for a put, in addition to its key and value. */
   private static final int PUT_OVERHEAD_BYTES = 256;
 
   private TxnShape() {}
@@ -28,8 +28,8 @@ public final class TxnShape {
 
   /**
    * Returns whether a read-only transaction may be served from local state, because all its ranges
-   * are serializable. As in etcd this includes a transaction without operations, although its
-   * compares may then use old data.
+   * are serializable. As in etcd, this includes a transaction with no operations, even though its
+   * compares may then see stale data.
    */
   public static boolean serializable(TxnRequest txn) {
     return onlySerializable(txn.getSuccessList()) && onlySerializable(txn.getFailureList());
@@ -40,7 +40,10 @@ public final class TxnShape {
     return puts(txn.getSuccessList()) || puts(txn.getFailureList());
   }
 
-  /** Returns the bytes that the quota charges, which are those of the larger branch. */
+  /**
+   * Returns the bytes that the quota charges for a transaction, which are those of its larger
+   * branch.
+   */
   public static long quotaBytes(TxnRequest txn) {
     return Math.max(quotaBytes(txn.getSuccessList()), quotaBytes(txn.getFailureList()));
   }
@@ -51,14 +54,14 @@ public final class TxnShape {
   }
 
   /**
-   * Returns whether an operation of either branch, at any depth, may return the values of several
+   * Returns whether any operation in either branch, at any depth, may return the values of multiple
    * keys.
    */
   public static boolean showsManyValues(TxnRequest txn) {
     return showsManyValues(txn.getSuccessList()) || showsManyValues(txn.getFailureList());
   }
 
-  /** Returns whether a delete may return the values of several keys. */
+  /** Returns whether a delete may return the values of multiple keys. */
   public static boolean showsManyValues(DeleteRangeRequest delete) {
     return delete.getPrevKv() && !delete.getRangeEnd().isEmpty();
   }

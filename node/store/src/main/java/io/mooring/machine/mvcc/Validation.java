@@ -21,21 +21,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks requests without any state, in etcd's order of checks. The member that receives a request
- * validates it before proposing it, and the machine relies on that. Any thread.
+ * Stateless request validation, with checks in the same order as etcd's. The member that receives a
+ * request validates it before proposing it, and the state machine relies on that. Thread-safe.
  */
 public final class Validation {
 
   /**
-   * Recursion limit for protobuf decoders: what a request may have, and a few messages around it.
-   * Transactions need two for each level, and the entries of earlier releases may have unknown
-   * fields of any depth up to 600.
+   * The recursion limit for protobuf decoders: the depth that a request may have, plus a few
+   * enclosing messages. Each level of transaction nesting uses two, and log entries from earlier
+   * releases may contain unknown fields nested up to 600 deep.
    */
   public static final int DECODE_RECURSION_LIMIT = 616;
 
   private Validation() {}
 
-  /** Returns why a range is invalid, or null. */
+  /** Returns the error for an invalid range, or null if it is valid. */
   public static @Nullable WireError range(RangeRequest request) {
     if (request.getKey().isEmpty()) {
       return EtcdError.KEY_NOT_PROVIDED;
@@ -46,7 +46,7 @@ public final class Validation {
     return sortKnown ? null : EtcdError.INVALID_SORT_OPTION;
   }
 
-  /** Returns why a put is invalid, or null. */
+  /** Returns the error for an invalid put, or null if it is valid. */
   public static @Nullable WireError put(PutRequest request) {
     if (request.getKey().isEmpty()) {
       return EtcdError.KEY_NOT_PROVIDED;
@@ -57,15 +57,16 @@ public final class Validation {
     return request.getIgnoreLease() && request.getLease() != 0 ? EtcdError.LEASE_PROVIDED : null;
   }
 
-  /** Returns why a delete is invalid, or null. */
+  /** Returns the error for an invalid delete, or null if it is valid. */
   public static @Nullable WireError deleteRange(DeleteRangeRequest request) {
     return request.getKey().isEmpty() ? EtcdError.KEY_NOT_PROVIDED : null;
   }
 
   /**
-   * Returns why a transaction is invalid, or null.
+   * Returns the error for an invalid transaction, or null if it is valid.
    *
-   * @param maxOps operations allowed per level, summed along a nesting path
+   * @param maxOps the operation limit, which applies to the sum over the levels of each nesting
+   *     path
    */
   public static @Nullable WireError txn(TxnRequest request, int maxOps) {
     WireError refusal = txnShape(request, maxOps, 1);
@@ -112,19 +113,20 @@ public final class Validation {
 
   /**
    * Detects keys that one list of operations puts twice, or both puts and deletes, because a
-   * revision holds only one change of a key. This is etcd's rule (api/v3rpc/key.go), including its
-   * peculiarities:
+   * revision may contain only one change per key. This is etcd's rule (api/v3rpc/key.go), including
+   * its quirks:
    *
    * <ul>
-   *   <li>both branches of a nested transaction may put the same key, since only one of them runs;
-   *   <li>a delete with range_end "\0" never overlaps anything, because it is taken for an
-   *       ordinary, empty range;
-   *   <li>puts of a nested transaction are checked against deletes of earlier nested transactions
-   *       and of this list, but not against those of later nested ones.
+   *   <li>Both branches of a nested transaction may put the same key, because only one of them
+   *       runs.
+   *   <li>A delete with range_end "\0" never overlaps anything, because it is treated as an
+   *       ordinary, empty range.
+   *   <li>A nested transaction's puts are checked against the deletes in this list and in earlier
+   *       nested transactions, but not in later ones.
    * </ul>
    *
-   * <p>Deletes are stored as disjoint intervals and puts as sets, so each level of nesting costs
-   * O(n log n) for any request.
+   * <p>Deletes are stored as disjoint intervals and puts as sets, so each nesting level costs O(n
+   * log n) for any request.
    */
   private static final class DuplicateKeyCheck {
 
@@ -135,7 +137,7 @@ public final class Validation {
 
     private final Set<ByteString> puts = new HashSet<>();
 
-    /** Disjoint deleted intervals, from first key to exclusive end. */
+    /** The disjoint deleted intervals, as a map from first key to exclusive end. */
     private final TreeMap<ByteString, ByteString> deletes = new TreeMap<>(ORDER);
 
     private boolean repeats;
