@@ -11,7 +11,7 @@ public final class LeaseMeter {
   /** The number of leases that expired and have been revoked. */
   public final LongAdder expired = new LongAdder();
 
-  /** The number of held leases that were renewed after all. */
+  /** The number of leases that were renewed while their expiry was deferred. */
   public final LongAdder saved = new LongAdder();
 
   /** The number of leases that missed their renewal while the guard is deferring expiry. */
