@@ -51,22 +51,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts a member, and defines the order of its startup and shutdown. It blocks.
+ * Starts a member, and defines the order of its startup and shutdown. Blocks.
  *
  * <h2>Startup</h2>
  *
  * <ol>
- *   <li>{@link OpenedMember} opens threads and files, after a {@link Repair} if they are corrupt.
+ *   <li>{@link OpenedMember} starts the threads and opens the files, after a {@link Repair} if they
+ *       are corrupt.
  *   <li>{@link MemberCore} listens for the other members, and Raft begins to replay its log.
  *   <li>{@link LeaseVerticle} starts logging whether there is a leader.
  *   <li>{@link DnsServer} listens. It responds with SERVFAIL until the catalog is loaded.
- *   <li>The metrics URLs listen, and report a member that is alive but not ready, as in etcd.
+ *   <li>The metrics URLs open, and report the member as alive but not ready, as in etcd.
  *   <li>The member waits for the replay to finish, which may need a quorum.
  *   <li>The {@link Catalogue} begins to load in the background.
  *   <li>The member publishes its name and client URLs. If it joined automatically, it waits until
  *       it is a voter.
  *   <li>The {@link BackgroundTasks} start, and the member accepts requests that others forward to
- *       the leader. It copies the recent departures of instances from the other members.
+ *       the leader. It copies the recent instance departures from the other members.
  *   <li>{@link PasswordSync} fetches the passwords that the others have verified.
  *   <li>{@link Hooks#beforeClients} runs, which is where the server warms up.
  *   <li>{@link ClientServer} opens the client ports, and the member tells the others.
@@ -74,12 +75,12 @@ import org.slf4j.LoggerFactory;
  * </ol>
  *
  * <p>A new leader starts the leases' TTLs only once some member has its client ports open. A slow
- * startup therefore costs no lease any time, and a leader that is stuck before its own ports open
- * still renews and expires leases for the other members' clients.
+ * startup therefore doesn't use up any lease's TTL, and a leader that is stuck before its own ports
+ * open still renews and expires leases for the other members' clients.
  *
- * <p>A registry must serve its lists without a quorum (G5). If a member with a DNS or compatibility
- * listener restarts and finds no leader, it loads the catalog and opens its client ports before
- * step 6, and responds like any member that has lost its leader.
+ * <p>A registry must serve its service lists without a quorum (G5). If a member with a DNS or
+ * compatibility API listener restarts and finds no leader, it loads the catalog and opens its
+ * client ports before step 6, and responds like any member that has lost its leader.
  *
  * <h2>Shutdown</h2>
  *
@@ -88,12 +89,13 @@ import org.slf4j.LoggerFactory;
  *   <li>Health checks stop.
  *   <li>The member tells the others that its client ports are closing, which starts the grace
  *       period for its Eureka and Consul clients (G2), and closes them.
- *   <li>Every HTTP/2 connection gets a GOAWAY. No stream has ended yet, so a client that reopens
- *       one cannot do so here, or authenticate with this process.
+ *   <li>Every HTTP/2 connection gets a GOAWAY. This happens before any stream is closed, so a
+ *       client cannot reopen a stream on this member or authenticate with this process.
  *   <li>Backups, hashes, defragmentations and blocking queries end immediately.
- *   <li>Other requests get 7 s to finish. As soon as a loop has none left, its watches, keepalive
- *       streams, locks and campaigns fail with a status that clients retry.
- *   <li>The remaining parts close in the reverse of their startup order, Raft and the files last.
+ *   <li>Other requests get 7 s to finish. As soon as an event loop has none left, its watches,
+ *       keepalive streams, locks and campaigns fail with a status that clients retry.
+ *   <li>The remaining components close in the reverse of their startup order, Raft and the files
+ *       last.
  * </ol>
  */
 final class MemberStart {

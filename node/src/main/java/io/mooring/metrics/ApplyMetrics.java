@@ -11,15 +11,15 @@ import io.mooring.base.Histogram;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The state machine: commands that it applies, changes of keys, and compactions. */
+/** State machine metrics: applied commands, key changes and compactions. */
 public final class ApplyMetrics {
 
-  /** Unit of a histogram that records microseconds and is shown in milliseconds. */
+  /** The unit for a histogram that is recorded in microseconds and exported in milliseconds. */
   private static final double MILLISECONDS = 1e3;
 
   private ApplyMetrics() {}
 
-  /** Registers the metrics. Changes count from now on, so it is called before the replay. */
+  /** Registers the metrics. Call before the log replay, because changes are counted from now on. */
   public static void register(Registrar metrics, ApplyDriver apply) {
     ChangeCounter changes = new ChangeCounter();
     apply.addEventSink(changes);
@@ -63,7 +63,7 @@ public final class ApplyMetrics {
     compactions(metrics, meter);
   }
 
-  /** A compaction runs in slices between writes, so the pauses that etcd measures never happen. */
+  /** Compaction runs in slices between writes, so the pauses that etcd measures never happen. */
   private static void compactions(Registrar metrics, ApplyMeter meter) {
     metrics.histogram(
         "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
@@ -92,7 +92,7 @@ public final class ApplyMetrics {
         Histogram.doubling(500, 14));
   }
 
-  /** Counts changes of keys. The apply thread adds, any thread reads. */
+  /** Counts key changes. Updated by the apply thread; read by any thread. */
   private static final class ChangeCounter implements EventSink {
 
     private final LongAdder puts = new LongAdder();

@@ -2,12 +2,12 @@ package io.mooring.metrics;
 
 import io.mooring.audit.AuditFile;
 
-/** The audit log: whether it is complete. */
+/** Audit log metrics, which show whether the log is complete. */
 public final class AuditMetrics {
 
   private AuditMetrics() {}
 
-  /** Registers the metrics of a member that has an audit log. */
+  /** Registers the metrics. Only called if the member has an audit log. */
   public static void register(Registrar metrics, AuditFile file) {
     metrics.counter(
         "mooring_audit_lines_total",

@@ -13,12 +13,12 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 
-/** The catalogue of services. No series has a service's name, of which there may be very many. */
+/** Service catalog metrics. No series is labeled by service, to keep the cardinality low. */
 public final class CatalogueMetrics {
 
   private static final String PREFIX = "mooring_catalogue_";
 
-  /** Stands for all namespaces but the default one, while users are on. No name is like it. */
+  /** The label for all non-default namespaces while authentication is enabled. Not a valid name. */
   private static final String OTHER_NAMESPACES = "*";
 
   private CatalogueMetrics() {}
@@ -26,8 +26,9 @@ public final class CatalogueMetrics {
   /**
    * Registers the metrics.
    *
-   * @param streams the open streams of changes
-   * @param usersEnabled whether the names of namespaces need a login, which metrics do not have
+   * @param streams the number of open change streams
+   * @param usersEnabled whether authentication is enabled. Namespace names then require
+   *     credentials, which a scrape doesn't have
    */
   public static void register(
       Registrar metrics, Catalogue catalogue, IntSupplier streams, BooleanSupplier usersEnabled) {
@@ -77,7 +78,7 @@ public final class CatalogueMetrics {
         series -> showProblems(catalogue, usersEnabled.getAsBoolean(), series));
   }
 
-  /** Only the default namespace has series without a problem, since namespaces come and go. */
+  /** Only the default namespace has zero-valued series, because other namespaces come and go. */
   private static void showProblems(
       Catalogue catalogue, boolean hideNames, Registrar.Series series) {
     Map<List<String>, Integer> counts = new HashMap<>();
@@ -93,7 +94,7 @@ public final class CatalogueMetrics {
     counts.forEach((labels, count) -> series.show(count, labels.toArray(String[]::new)));
   }
 
-  /** Registers the metrics of the memory that the APIs over HTTP share. */
+  /** Registers the metrics for the memory that the HTTP APIs share. */
   public static void registerMemory(Registrar metrics, HttpMemory budget) {
     metrics.gauges(
         "mooring_http_memory_bytes",
@@ -110,7 +111,7 @@ public final class CatalogueMetrics {
         budget::refusals);
   }
 
-  /** Registers the metrics of health checks. */
+  /** Registers the health check metrics. */
   public static void registerChecks(Registrar metrics, CheckMeter meter) {
     metrics.counters(
         "mooring_health_probes_total",
@@ -136,7 +137,7 @@ public final class CatalogueMetrics {
         () -> meter.delayNs() / 1e9);
   }
 
-  /** Registers what the protocols of other registries count. */
+  /** Registers the compatibility API metrics. */
   public static void registerDialects(Registrar metrics, DialectMeter requests) {
     metrics.counters(
         "mooring_dialect_query_rereads_total",

@@ -3,12 +3,11 @@ package io.mooring.metrics;
 import io.mooring.net.grpc.LargeRequests;
 import io.mooring.net.http.ClientConnections;
 
-/** Client connections, and the large requests that they are sending. */
+/** Metrics for client connections and the large requests that they are sending. */
 public final class ConnectionMetrics {
 
   private ConnectionMetrics() {}
 
-  /** Registers the metrics. */
   public static void register(
       Registrar metrics, ClientConnections connections, LargeRequests requests) {
     metrics.gauge(

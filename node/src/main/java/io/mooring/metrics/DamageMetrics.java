@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** The metrics of damage, repair and verification. */
+/** Metrics for corruption, repair and verification. */
 public final class DamageMetrics {
 
   private static final String DAMAGED = "mooring_member_damaged";
@@ -15,9 +15,9 @@ public final class DamageMetrics {
   private DamageMetrics() {}
 
   /**
-   * Registers those of a running member.
+   * Registers a running member's metrics.
    *
-   * @param lastDamageUnixMs when the last damage that it has repaired was found; 0 for none
+   * @param lastDamageUnixMs when the last repaired corruption was detected, or 0 if there was none
    */
   public static void register(
       Registrar metrics,
@@ -46,7 +46,7 @@ public final class DamageMetrics {
                             1, Long.toHexString(id), state.name().toLowerCase(Locale.ROOT))));
   }
 
-  /** Returns the whole page of a member that repairs itself. */
+  /** Returns the entire metrics page for a member that is repairing itself. */
   public static String pageDuringRepair(long memberId) {
     return "# TYPE %s gauge\n%s{member=\"%s\",state=\"repairing\"} 1"
         .formatted(DAMAGED, DAMAGED, Long.toHexString(memberId));

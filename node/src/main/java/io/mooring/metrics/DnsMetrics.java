@@ -2,12 +2,11 @@ package io.mooring.metrics;
 
 import io.mooring.registry.dns.DnsMeter;
 
-/** The DNS server. A member without one has none of these metrics. */
+/** DNS server metrics, which exist only if DNS is enabled. */
 public final class DnsMetrics {
 
   private DnsMetrics() {}
 
-  /** Registers the metrics. */
   public static void register(Registrar metrics, DnsMeter meter) {
     metrics.counters(
         "mooring_dns_responses_total",

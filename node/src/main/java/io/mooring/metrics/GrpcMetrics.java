@@ -9,7 +9,7 @@ import io.vertx.grpc.common.GrpcStatus;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** gRPC calls, under the names that dashboards for etcd use. */
+/** gRPC metrics, with the names that etcd dashboards use. */
 public final class GrpcMetrics {
 
   private static final String[] METHOD_LABELS = {"grpc_type", "grpc_service", "grpc_method"};
@@ -19,7 +19,9 @@ public final class GrpcMetrics {
 
   private GrpcMetrics() {}
 
-  /** Registers the metrics. Every method and status code has its series from the start, at zero. */
+  /**
+   * Registers the metrics. Every method and status code has a series from startup, initially zero.
+   */
   public static void register(Registrar metrics, GrpcStats stats) {
     method(metrics, stats, "started", "Total number of RPCs started.", MethodStats::started);
     method(
@@ -67,7 +69,7 @@ public final class GrpcMetrics {
     streamFailures(metrics, stats);
   }
 
-  /** Sending never fails: a client that disconnects does not count as a failure of its stream. */
+  /** Send failures are always 0, because a client disconnect doesn't count as a stream failure. */
   private static void streamFailures(Registrar metrics, GrpcStats stats) {
     metrics.counters(
         "etcd_network_server_stream_failures_total",

@@ -4,7 +4,7 @@ import io.mooring.registry.web.HttpTraffic;
 import java.util.List;
 import java.util.Set;
 
-/** The metrics of the JSON API, Eureka and Consul. */
+/** Metrics for the JSON, Eureka and Consul APIs. */
 public final class HttpMetrics {
 
   private HttpMetrics() {}
@@ -39,7 +39,7 @@ public final class HttpMetrics {
         () -> (double) traffic.watchers().count());
   }
 
-  /** Registers the same replies for the protocols of other registries alone, without their type. */
+  /** Registers the same response counts for the compatibility APIs only, without the type label. */
   public static void registerDialects(Registrar metrics, HttpTraffic traffic, Set<String> names) {
     metrics.counters(
         "mooring_dialect_requests_total",

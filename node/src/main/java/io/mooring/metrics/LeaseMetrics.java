@@ -10,12 +10,12 @@ import io.mooring.machine.View;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Leases, as the state machine and the lease clock see them. */
+/** Lease metrics, from the state machine and from the leader's expiry timer. */
 public final class LeaseMetrics {
 
   private LeaseMetrics() {}
 
-  /** Registers the leases of the state machine, on every member alike. They count from now on. */
+  /** Registers the state machine's lease metrics, which every member has. Counting starts now. */
   public static void registerApplied(Registrar metrics, ApplyDriver apply) {
     LeaseCounter applied = new LeaseCounter();
     apply.addLeaseSink(applied);
@@ -35,7 +35,7 @@ public final class LeaseMetrics {
     metrics.gauge("mooring_leases", "Number of active leases.", () -> apply.view().leases().size());
   }
 
-  /** Registers the work of the lease clock, which only a leader has. */
+  /** Registers the renewal and expiry metrics, which only a leader updates. */
   public static void registerClock(Registrar metrics, LeaseExpiry leases) {
     LeaseMeter meter = leases.meter();
     metrics.counter(
@@ -60,7 +60,7 @@ public final class LeaseMetrics {
         leases::silentMembers);
   }
 
-  /** Counts grants and revocations. The apply thread adds, any thread reads. */
+  /** Counts grants and revocations. Updated by the apply thread; read by any thread. */
   private static final class LeaseCounter implements LeaseSink {
 
     private final LongAdder granted = new LongAdder();

@@ -3,12 +3,11 @@ package io.mooring.metrics;
 import io.mooring.auth.Logins;
 import io.mooring.service.call.PasswordLogins;
 
-/** The metrics of logins with a password. */
+/** Password authentication metrics. */
 public final class LoginMetrics {
 
   private LoginMetrics() {}
 
-  /** Registers the metrics of a member. */
   public static void register(Registrar metrics, Logins logins, PasswordLogins passwords) {
     metrics.gauge(
         "mooring_logins_waiting",

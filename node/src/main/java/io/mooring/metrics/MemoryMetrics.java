@@ -6,7 +6,7 @@ import io.mooring.base.MemoryUse;
 import io.mooring.eventloop.ClientShares;
 import io.mooring.eventloop.ClientShares.Resource;
 
-/** The accounts of the member's heap. */
+/** Metrics for the member's heap accounts. */
 public final class MemoryMetrics {
 
   private static final String[] ACCOUNT = {"account"};
@@ -14,7 +14,6 @@ public final class MemoryMetrics {
 
   private MemoryMetrics() {}
 
-  /** Registers the metrics. */
   public static void register(Registrar metrics, MemoryLedger ledger) {
     metrics.gauges(
         "mooring_memory_used_bytes",
@@ -46,7 +45,7 @@ public final class MemoryMetrics {
         });
   }
 
-  /** Registers what clients hold for long, and what they are refused. */
+  /** Registers the metrics for clients' long-lived resources and rejected requests. */
   public static void registerShares(Registrar metrics, ClientShares shares) {
     metrics.gauges(
         "mooring_client_share_held",

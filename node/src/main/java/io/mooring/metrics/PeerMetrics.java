@@ -10,7 +10,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
-/** The network between members; each series has the hexadecimal id of the other member. */
+/** Peer transport metrics. Each series is labeled with the peer's ID in hexadecimal. */
 public final class PeerMetrics {
 
   private static final String[] TO = {"To"};
@@ -30,9 +30,9 @@ public final class PeerMetrics {
   /**
    * Registers the metrics.
    *
-   * @param memberId this member
-   * @param view its newest state, which says which members are removed
-   * @param meters traffic by the id of the other member; members may be added later
+   * @param memberId this member's ID
+   * @param view supplies the latest state, which lists the removed members
+   * @param meters traffic by peer ID; peers may be added later
    */
   public static void register(
       Registrar metrics, long memberId, Supplier<View> view, Map<Long, PeerMeter> meters) {
@@ -91,8 +91,8 @@ public final class PeerMetrics {
   }
 
   /**
-   * Registers the snapshots of one direction. The bytes have a name of ours, because etcd does not
-   * count them.
+   * Registers the Raft snapshot metrics for one direction. The byte counter has a Mooring name,
+   * because etcd has no equivalent.
    */
   private void snapshots(
       String direction, String doing, String[] label, Function<PeerMeter, SnapshotMeter> of) {

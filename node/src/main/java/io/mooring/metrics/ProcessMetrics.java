@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** The process: delays of its threads, file descriptors, and the JVM. */
+/** Process metrics: event loop delays, file descriptors and the JVM. */
 public final class ProcessMetrics {
 
-  /** One for all members of a process: it has a listener in the JVM, which nothing can remove. */
+  /**
+   * Shared by all members in a process, because it installs a JVM listener that cannot be removed.
+   */
   private static final JvmCollector JVM = new JvmCollector();
 
   private ProcessMetrics() {}
@@ -22,7 +24,7 @@ public final class ProcessMetrics {
   /**
    * Registers the metrics.
    *
-   * @param loops delay of each loop; loops may be added later
+   * @param loops each event loop's delay; loops may be added later
    */
   public static void register(Registrar metrics, List<LoopDelay> loops) {
     metrics.histograms(
@@ -39,8 +41,8 @@ public final class ProcessMetrics {
   }
 
   /**
-   * Metrics of the JVM, registered when the page is first requested. They load the JVM's management
-   * classes, which would take a tenth of the time of a start. Any thread.
+   * JVM metrics, registered lazily on the first scrape. They load the JVM's management classes,
+   * which would take a tenth of the startup time. Thread-safe.
    */
   private static final class JvmCollector implements MultiCollector {
 
@@ -53,7 +55,7 @@ public final class ProcessMetrics {
         Registrar created = new Registrar();
         registerFiles(created);
         JvmMetrics.builder().register(created.registry());
-        // Of two requests at the same time, the first to get here wins.
+        // If two scrapes race, the first to get here wins.
         PrometheusRegistry other = registry.compareAndExchange(null, created.registry());
         present = other == null ? created.registry() : other;
       }

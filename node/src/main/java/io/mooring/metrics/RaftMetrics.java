@@ -7,14 +7,11 @@ import io.mooring.raft.RaftMeter;
 import io.mooring.raft.RaftStatus;
 import java.util.function.BooleanSupplier;
 
-/**
- * Leadership, and the progress of the log. Some totals are gauges, because etcd has them as gauges.
- */
+/** Metrics for leadership and Raft log progress. Some totals are gauges, as they are in etcd. */
 public final class RaftMetrics {
 
   private RaftMetrics() {}
 
-  /** Registers the metrics of a member. */
   public static void register(
       Registrar metrics,
       long memberId,

@@ -17,21 +17,21 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 
 /**
- * Takes the metrics of a member's components. Each metric is registered once, with a function that
- * returns its current value:
+ * Collects the metrics of a member's components. Each metric is registered once, with a function
+ * that returns its current value:
  *
  * <pre>
  *   metrics.gauge("mooring_pins", "Revisions held against removal.", pins::count);
  * </pre>
  *
- * The functions run on a reader thread whenever the metrics page is requested. They must not block.
+ * <p>The functions run on a reader thread on each scrape, and must not block.
  */
 public final class Registrar {
 
-  /** Unit of a histogram that records nanoseconds and is shown in seconds. */
+  /** The unit for a histogram that is recorded in nanoseconds and exported in seconds. */
   public static final double SECONDS = 1e9;
 
-  /** Unit of a histogram whose values are shown as they were recorded. */
+  /** The unit for a histogram that is exported as recorded. */
   public static final double AS_IS = 1;
 
   private static final String[] NO_LABELS = {};
@@ -39,39 +39,39 @@ public final class Registrar {
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final Set<String> countersWithoutTotal = ConcurrentHashMap.newKeySet();
 
-  /** Takes the values of a metric with labels. */
+  /** Receives the values of a labeled metric. */
   public interface Series {
 
     /** Adds a series; the label values are in the order of the label names. */
     void show(double value, String... labels);
   }
 
-  /** Takes the values of a histogram with labels. */
+  /** Receives the values of a labeled histogram. */
   public interface Distributions {
 
-    /** Adds a series: the sum of histograms with the same bounds. */
+    /** Adds a series that is the sum of histograms with the same bucket bounds. */
     void show(List<Histogram> parts, String... labels);
   }
 
-  /** The registry that the metrics page renders. */
+  /** Returns the registry that the metrics page renders. */
   public PrometheusRegistry registry() {
     return registry;
   }
 
   /**
-   * Names of the counters that do not end in {@code _total}. The Prometheus library adds that to
-   * every counter, so these are registered as gauges, and the page writes the type of a counter.
+   * Returns the names of the counters that don't end in {@code _total}. The Prometheus library
+   * appends that suffix to every counter, so these are registered as gauges, and the page reports
+   * their type as counter.
    */
   public Set<String> countersWithoutTotal() {
     return countersWithoutTotal;
   }
 
-  /** Registers a value that can fall. */
   public void gauge(String name, String help, DoubleSupplier value) {
     gauges(name, help, NO_LABELS, series -> series.show(value.getAsDouble()));
   }
 
-  /** Registers values that can fall, one for each combination of labels. */
+  /** Registers a gauge with one series for each combination of labels. */
   public void gauges(String name, String help, String[] labels, Consumer<Series> values) {
     GaugeWithCallback.builder()
         .name(name)
@@ -81,12 +81,11 @@ public final class Registrar {
         .register(registry);
   }
 
-  /** Registers a value that only rises. */
   public void counter(String name, String help, DoubleSupplier value) {
     counters(name, help, NO_LABELS, series -> series.show(value.getAsDouble()));
   }
 
-  /** Registers values that only rise, one for each combination of labels. */
+  /** Registers a counter with one series for each combination of labels. */
   public void counters(String name, String help, String[] labels, Consumer<Series> values) {
     CounterWithCallback.builder()
         .name(name)
@@ -96,14 +95,14 @@ public final class Registrar {
         .register(registry);
   }
 
-  /** Registers values that only rise, under a name of etcd that does not end in {@code _total}. */
+  /** Registers a counter whose etcd name doesn't end in {@code _total}. */
   public void countersWithoutTotal(
       String name, String help, String[] labels, Consumer<Series> values) {
     countersWithoutTotal.add(name);
     gauges(name, help, labels, values);
   }
 
-  /** Registers a text, as the label of a gauge that is always 1. */
+  /** Registers a string as the label of a gauge that is always 1. */
   public void info(String name, String help, String label, String value) {
     gauges(name, help, new String[] {label}, series -> series.show(1, value));
   }
@@ -114,9 +113,9 @@ public final class Registrar {
   }
 
   /**
-   * Registers histograms, one for each combination of labels.
+   * Registers a histogram with one series for each combination of labels.
    *
-   * @param unit recorded values are divided by it, see {@link #SECONDS}
+   * @param unit the divisor for recorded values; see {@link #SECONDS}
    */
   public void histograms(
       String name, String help, double unit, String[] labels, Consumer<Distributions> values) {
@@ -139,7 +138,7 @@ public final class Registrar {
           }
 
           @Override
-          @SuppressWarnings("deprecation") // the registry refuses a repeated name by it
+          @SuppressWarnings("deprecation") // the registry uses it to reject duplicate names
           public String getPrometheusName() {
             return name;
           }

@@ -8,7 +8,7 @@ import io.mooring.read.Readers;
 import java.util.List;
 import java.util.Locale;
 
-/** Requests of clients and health probes: their number, durations and results. */
+/** Metrics for client requests and health probes: counts, durations and results. */
 public final class RequestMetrics {
 
   private static final String[] NO_LABELS = {};
@@ -21,7 +21,7 @@ public final class RequestMetrics {
     this.services = services;
   }
 
-  /** Registers the metrics of all services together. */
+  /** Registers the metrics, aggregated across all services. */
   public static void register(
       Registrar metrics, ServiceStats services, Readers readers, MemoryAccount replies) {
     RequestMetrics requests = new RequestMetrics(metrics, services);

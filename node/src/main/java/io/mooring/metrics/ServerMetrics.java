@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Identity and settings of the member: what does not change while it runs. */
+/** Metrics for the member's identity, versions and features, health warnings and certificates. */
 public final class ServerMetrics {
 
-  /** Feature gates of etcd, and whether Mooring behaves as if they were enabled. */
+  /** etcd's feature gates, and whether Mooring behaves as if each were enabled. */
   private static final List<Gate> GATES =
       List.of(
           new Gate("CompactHashCheck", "ALPHA", false),
@@ -28,7 +28,7 @@ public final class ServerMetrics {
 
   private ServerMetrics() {}
 
-  /** Registers the metric of all dangers, also of those that are declared later. */
+  /** Registers the metric for all health warnings, including those that are declared later. */
   public static void registerDangers(Registrar metrics, Dangers dangers) {
     metrics.gauges(
         "mooring_danger",
@@ -37,7 +37,6 @@ public final class ServerMetrics {
         series -> dangers.all().forEach(it -> series.show(it.advice() == null ? 0 : 1, it.id())));
   }
 
-  /** Registers the metrics of a member. */
   public static void register(Registrar metrics, MemberInfo member, ConnectionAcceptor acceptor) {
     metrics.info(
         "etcd_server_version",
@@ -82,10 +81,10 @@ public final class ServerMetrics {
   }
 
   /**
-   * Registers when the certificates of the listeners expire.
+   * Registers the expiry times of the listeners' certificates.
    *
-   * @param clients the one of client URLs; null without one
-   * @param peers the one of peer URLs; null without one
+   * @param clients supplies the client listeners' expiry, or null if they have no certificate
+   * @param peers supplies the peer listeners' expiry, or null if they have no certificate
    */
   public static void registerCertificates(
       Registrar metrics, Supplier<@Nullable Instant> clients, Supplier<@Nullable Instant> peers) {

@@ -4,14 +4,14 @@ import io.mooring.base.Histogram;
 import io.mooring.snapshot.InstallMeter;
 
 /**
- * Snapshots that this member receives and installs. The traffic of snapshots belongs to {@link
- * PeerMetrics}.
+ * Metrics for the Raft snapshots that this member receives and installs. {@link PeerMetrics} covers
+ * their network traffic.
  */
 public final class SnapshotMetrics {
 
   private SnapshotMetrics() {}
 
-  /** Registers the metrics, and etcd's metrics of operations that do not exist here. */
+  /** Registers the metrics, plus placeholders for etcd operations that Mooring doesn't have. */
   public static void register(Registrar metrics, InstallMeter installs) {
     metrics.gauge(
         "etcd_server_snapshot_apply_in_progress_total",

@@ -15,7 +15,7 @@ import io.mooring.read.StoreFigures;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
-/** What the member stores: the log, the engine, the key space, and its alarms. */
+/** Storage metrics: the Raft log, the engine, the key space and alarms. */
 public final class StoreMetrics {
 
   private final Registrar metrics;
@@ -29,8 +29,8 @@ public final class StoreMetrics {
   /**
    * Registers the metrics.
    *
-   * @param view the newest state of this member
-   * @param engineWritesNs durations of the transactions that the engine writes in the background
+   * @param view supplies this member's latest state
+   * @param engineWritesNs the durations of the engine's background write transactions
    */
   public static void register(
       Registrar metrics,
@@ -53,7 +53,7 @@ public final class StoreMetrics {
         pins::brokenCount);
   }
 
-  /** Registers the free space of the disks. */
+  /** Registers the disk space metrics. */
   public static void registerDisk(Registrar metrics, DiskSpace disk) {
     metrics.gauge(
         "mooring_disk_free_bytes",
@@ -72,7 +72,7 @@ public final class StoreMetrics {
         () -> disk.isNearlyFull() ? 1 : 0);
   }
 
-  /** Registers how large the store may grow, and how much of that it uses. */
+  /** Registers the store's size limit, and how much of it is used. */
   public static void registerCapacity(
       Registrar metrics, Supplier<View> view, StoreCapacity capacity) {
     metrics.gauge(
@@ -88,7 +88,7 @@ public final class StoreMetrics {
         () -> capacity.usedBytes(view.get()));
   }
 
-  /** Registers how far back the history reaches, and what space does to it. */
+  /** Registers the metrics for the history's age and for space-based compaction. */
   public static void registerHistory(Registrar metrics, HistoryFigures history) {
     metrics.gauge(
         "mooring_history_reach_seconds",
@@ -109,7 +109,7 @@ public final class StoreMetrics {
         history.spaceCompactions()::getAsLong);
   }
 
-  /** Registers the hashes, snapshots and defragmentations that clients ask for. */
+  /** Registers the metrics for the hashes, backups and defragmentations that clients request. */
   public static void registerScans(Registrar metrics, ScanMeter scans) {
     metrics.histogram(
         "etcd_mvcc_hash_duration_seconds",

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
-/** Watches: the sum over the hubs of all client loops. */
+/** Watch metrics, summed over the hubs of all client event loops. */
 public final class WatchMetrics {
 
   private static final String[] NO_LABELS = {};
@@ -24,7 +24,7 @@ public final class WatchMetrics {
   /**
    * Registers the metrics.
    *
-   * @param hubs one for each client loop; hubs may be added later
+   * @param hubs one for each client event loop; hubs may be added later
    */
   public static void register(Registrar metrics, List<WatchHub> hubs) {
     new WatchMetrics(metrics, hubs).register();

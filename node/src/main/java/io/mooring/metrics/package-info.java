@@ -1,11 +1,12 @@
 /**
- * The metrics page. This package owns the names, types, labels and help texts of all metrics:
- * etcd's where etcd has the metric, and names with the prefix {@code mooring_} for all others.
+ * The metrics page. This package defines the names, types, labels and help texts of all metrics. It
+ * uses etcd's where etcd has the metric, and the {@code mooring_} prefix for all others. Start with
+ * {@link io.mooring.metrics.Registrar}.
  *
- * <p>Each component counts in a meter of its own. One class for each area here registers the
- * metrics of those meters with {@link io.mooring.metrics.Registrar}, called by {@code
- * member.MemberCore} or {@code member.ClientApi} when the member starts. The meters are read when
- * the page is requested; nothing here runs while a client's call is processed.
+ * <p>Each component counts in its own meter. At startup, {@code member.MemberCore} or {@code
+ * member.ClientApi} calls one class per area here, which registers those meters' metrics with the
+ * registrar. The meters are read when the page is scraped; nothing here runs while a client call is
+ * being processed.
  *
  * <p>Internal: not a supported API.
  */

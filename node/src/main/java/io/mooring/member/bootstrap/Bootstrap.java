@@ -26,17 +26,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The identity of a member and the beginning of its log. A first start derives both from the
- * settings; later starts read them from the data directory and ignore those settings.
+ * A member's identity and the start of its Raft log. The first startup derives both from the
+ * settings. Later startups read them from the data directory and ignore those settings.
  *
- * <p>The log of a <em>new</em> cluster begins with an entry that lists all members. Each of them
- * writes this entry to its own log as committed, so it must be equal everywhere. A member that
- * joins an <em>existing</em> cluster begins with an empty log and gets everything from the leader.
+ * <p>The log of a <em>new</em> cluster starts with an entry that lists all members. Each member
+ * writes this entry to its own log as committed, so it must be identical everywhere. A member that
+ * joins an <em>existing</em> cluster starts with an empty log and receives everything from the
+ * leader.
  *
- * @param identity ids of cluster and member
- * @param members the members known so far, to which this one connects until its member table has
- *     some; empty on a later start
- * @param founding the first entry; null for a member that joins, and on a later start
+ * @param identity the cluster and member IDs
+ * @param members the members known so far, which this member connects to until its member table is
+ *     populated; empty on a restart
+ * @param founding the first entry; null for a joining member and on a restart
  */
 public record Bootstrap(Identity identity, List<Member> members, @Nullable Command founding) {
 
@@ -44,19 +45,22 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
       "cannot fetch cluster info from peer urls: could not retrieve cluster information from the"
           + " given URLs";
 
-  /** How often a member that joins asks the others. They may be busy, and it cannot start alone. */
+  /**
+   * How many times a joining member queries the others. They may be busy, and it cannot start
+   * alone.
+   */
   private static final int ATTEMPTS_TO_JOIN = 5;
 
-  /** Returns the bootstrap of a later start. */
+  /** Returns the bootstrap for a restart. */
   public static Bootstrap known(Identity identity) {
     return new Bootstrap(identity, List.of(), null);
   }
 
   /**
-   * Returns the bootstrap of a first start.
+   * Returns the bootstrap for a first startup.
    *
-   * @param probe finds out whether the cluster already runs
-   * @throws StartException names the setting and the rule that it breaks
+   * @param probe determines whether the cluster is already running
+   * @throws StartException if a setting is invalid; names the setting and the rule
    */
   public static Bootstrap of(NodeConfig config, ClusterProbe probe) {
     checkNotForced(config);
@@ -72,7 +76,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     return foundNew(config, cluster.token(), others.isEmpty() ? null : probe.ask(others));
   }
 
-  /** Checks the settings of a first start with initial-cluster-state auto or join. */
+  /** Validates the settings for a first startup with initial-cluster-state auto or join. */
   static void checkAutomatic(NodeConfig config) {
     checkNotForced(config);
     if (config.cluster().members().isEmpty()) {
@@ -100,7 +104,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
         .anyMatch(host -> host.equals("localhost") || host.startsWith("127."));
   }
 
-  /** Returns the bootstrap of a member that has found its place by itself. */
+  /** Returns the bootstrap for a member that found its cluster automatically. */
   static Bootstrap at(NodeConfig config, Place place) {
     checkSane(config, new Found(place.clusterId(), place.members()));
     return new Bootstrap(
@@ -133,13 +137,14 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   }
 
   /**
-   * Returns the bootstrap of a member whose state comes from a backup.
+   * Returns the bootstrap for a member that is restored from a backup.
    *
-   * <p>The ids depend on the backup, too. Otherwise the new cluster would have the ids of the old
-   * one when URLs and token are the same, and a member that was not restored could become its
-   * leader and replace the restored state by the old one.
+   * <p>The IDs also depend on the backup. Otherwise a new cluster with the same URLs and token
+   * would have the old cluster's IDs, and a member that was not restored could become its leader
+   * and overwrite the restored state with the old one.
    *
-   * @param content equal for all members that restore the same state, and for no others
+   * @param content uniquely identifies the restored state, and is the same on all members that
+   *     restore it
    */
   static Bootstrap ofBackup(NodeConfig config, String content) {
     checkAdvertised(config, own(config));
@@ -147,8 +152,8 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   }
 
   /**
-   * Returns the bootstrap of a member that has joined the cluster, but was stopped before the
-   * leader sent it any entry. It has an identity, and still needs the addresses of the others.
+   * Returns the bootstrap for a member that joined the cluster, but was stopped before it received
+   * any entry from the leader. It has an identity but still needs its peers' addresses.
    */
   public static Bootstrap rejoin(NodeConfig config, ClusterProbe probe, Identity identity) {
     Found found = askToJoin(probe, others(config, own(config)));
@@ -171,7 +176,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     return new Bootstrap(identity, found.members(), null);
   }
 
-  /** The configuration of Raft for a member that joins; null when its own log contains it. */
+  /** Returns the Raft configuration for a joining member, or null if its own log contains it. */
   public @Nullable Configuration joining() {
     if (members.isEmpty() || founding != null) {
       return null;
@@ -204,7 +209,10 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     return own;
   }
 
-  /** Checks a member of a new cluster. One that joins has published its URLs by "member add". */
+  /**
+   * Checks an initial member's advertised URLs. A joining member registered its URLs with "member
+   * add".
+   */
   private static void checkAdvertised(NodeConfig config, List<URI> own) {
     List<URI> advertised = config.urls().advertisePeer();
     if (PeerUrls.same(advertised, own)) {
@@ -252,7 +260,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
                       .build());
             });
     members.sort(Comparator.comparing(Member::getID, Long::compareUnsigned));
-    // In the member table only members that have started once have a name.
+    // In the member table, a member has a name only after it has started once.
     List<Member> founders =
         members.stream().map(member -> member.toBuilder().clearName().build()).toList();
     List<Long> ids = founders.stream().map(Member::getID).toList();
@@ -267,7 +275,9 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     return new Bootstrap(identity, members, foundingEntry(founders));
   }
 
-  /** Refuses to found a cluster with a member that "member add" has given another id. */
+  /**
+   * Rejects bootstrapping a cluster if "member add" has already given this member a different ID.
+   */
   private static void refuseIfAdded(Found running, Identity identity, List<String> ownUrls) {
     for (Member member : running.members()) {
       if (member.getID() != identity.memberId()
@@ -322,7 +332,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
         list(member.getPeerURLsList()));
   }
 
-  /** Returns the beginning of etcd's message for a cluster that differs from the settings. */
+  /** Returns the prefix of etcd's error message for a cluster that doesn't match the settings. */
   private static String validating(Found found) {
     List<String> members = new ArrayList<>();
     for (Member member : found.members()) {
@@ -348,7 +358,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     return "[" + String.join(" ", texts) + "]";
   }
 
-  /** Checks the description that another member has sent, like any other input. */
+  /** Validates a cluster description from another member, like any other input. */
   private static void checkSane(NodeConfig config, Found found) {
     Set<Long> ids = new HashSet<>();
     Set<String> urls = new HashSet<>();
@@ -366,8 +376,8 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   }
 
   /**
-   * Refuses a member that has started before and has lost its data. It may have voted or confirmed
-   * entries, and would break those promises if it came back empty under its old id.
+   * Rejects a member that has started before and lost its data. It may have voted or acknowledged
+   * entries, and would break those promises by coming back empty with its old ID.
    */
   private static void refuseIfStarted(NodeConfig config, List<Member> members, long ownId) {
     for (Member member : members) {

@@ -27,9 +27,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * What {@code mooring init} does. It asks every founder whether it knows of a cluster, tells the
- * first of them to found one, and waits until that cluster serves. The first founder checks again,
- * also with members that the command does not reach. Confined to one loop.
+ * Implements {@code mooring init}. It asks every initial member whether it knows of a cluster,
+ * tells the first one to bootstrap a new cluster, and waits until that cluster is serving. The
+ * first initial member repeats the check, including with members that the command cannot reach.
+ * Confined to one event loop.
  */
 public final class ClusterInit {
 
@@ -59,13 +60,13 @@ public final class ClusterInit {
   }
 
   /**
-   * Founds a cluster. Blocks.
+   * Bootstraps a cluster. Blocks.
    *
-   * @param config has the founders and the token
-   * @param tls for peer URLs with https
-   * @param progress takes what the command waits for, whenever that changes
-   * @return the id of the cluster
-   * @throws StartException if a member refuses, or the time is up
+   * @param config provides the initial members and the cluster token
+   * @param tls used for {@code https} peer URLs
+   * @param progress told what the command is waiting for, whenever that changes
+   * @return the cluster ID
+   * @throws StartException if a member rejects the request or the timeout expires
    */
   public static long run(NodeConfig config, Tls tls, Duration timeout, Consumer<String> progress) {
     if (config.cluster().members().isEmpty()) {
@@ -115,7 +116,8 @@ public final class ClusterInit {
       String reason = "%s: %s".formatted(urls.get(0), failures.get(urls.get(0)));
       retry("waiting for initial member %s (%s)".formatted(first, reason), this::attempt);
     } else {
-      // The last attempt gets its answer, too, or it would found a cluster and report a failure.
+      // Let even the last attempt get its response, or it could bootstrap a cluster and still
+      // report a failure.
       long timeoutNs = Math.max(0, deadlineNs - loop.nowNs()) + 2 * DESCRIBE_TIMEOUT_NS;
       network.init(url, request, timeoutNs).onComplete(answer -> onAnswer(first, answer));
     }
@@ -153,14 +155,17 @@ public final class ClusterInit {
             });
   }
 
-  /** A member has a name once it has served. */
+  /** A member has a name only once it has served. */
   private static boolean serves(ClusterDescription cluster, long clusterId) {
     return cluster.getClusterId() == clusterId
         && cluster.getMembersCount() > 0
         && cluster.getMembersList().stream().noneMatch(member -> member.getName().isEmpty());
   }
 
-  /** Returns the answers by peer URL, and records in the failures why a URL gave none. */
+  /**
+   * Returns the responses by peer URL, and adds the reason for each missing one to {@code
+   * failures}.
+   */
   private Future<Map<String, ClusterDescription>> describeAll(Map<String, String> failures) {
     Map<String, ClusterDescription> answers = new TreeMap<>();
     List<Future<ClusterDescription>> calls = new ArrayList<>();

@@ -15,27 +15,27 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Finds out, at the first start of a member, whether its cluster already runs. */
+/** Determines on a member's first startup whether its cluster is already running. */
 public interface ClusterProbe {
 
   /**
    * Asks other members to describe their cluster. Blocks for a bounded time.
    *
-   * @param peerUrls peer URLs of other members, not empty
-   * @return the description by the member that has applied most; null when no member responds. It
-   *     comes from the network and is not checked
+   * @param peerUrls the other members' peer URLs; not empty
+   * @return the description from the member with the highest applied index, or null if none
+   *     responds. It comes from the network and is not validated
    */
   @Nullable Found ask(List<URI> peerUrls);
 
   /**
-   * A cluster, as one of its members describes it.
+   * A cluster, as described by one of its members.
    *
    * @param clusterId unsigned
-   * @param members all members, learners included
+   * @param members all members, including learners
    */
   record Found(long clusterId, List<Member> members) {}
 
-  /** Returns a probe that asks all members at once and waits for 2 s. */
+  /** Returns a probe that queries all members concurrently, with a timeout of 2 s. */
   static ClusterProbe overPeerUrls(VertxLoop caller, Tls tls) {
     long timeoutNs = TimeUnit.SECONDS.toNanos(2);
     return peerUrls -> {

@@ -13,26 +13,26 @@ import io.mooring.membership.CopyDecision.Location;
 import io.mooring.raft.LogPreview;
 import org.jspecify.annotations.Nullable;
 
-/** Refuses the start of a copied data directory, by the {@link CopyDecision}. */
+/** Prevents a copied data directory from starting, as decided by {@link CopyDecision}. */
 public final class CopyCheck {
 
   private CopyCheck() {}
 
-  /** Returns the name and the addresses of a start. */
+  /** Returns the configured name and advertised peer URLs. */
   public static Location location(NodeConfig config) {
     return new Location(config.name(), PeerUrls.texts(config.urls().advertisePeer()));
   }
 
   /**
-   * Checks a start that is not the first one, before it connects to other members. Blocks.
+   * Checks a restarting member before it connects to its peers. Blocks.
    *
-   * @throws io.mooring.base.StartException says how to go on
+   * @throws io.mooring.base.StartException if the directory is a copy; says how to proceed
    */
   public static void check(
       NodeConfig config, long memberId, DirectoryFile file, SegmentLog log, MvccEngine engine) {
     Location now = location(config);
     String movedFrom = config.rules().movedFrom();
-    // The engine's member table may be out of date, but with it most starts need not read the log.
+    // The engine's member table may be stale, but it lets most startups avoid reading the Raft log.
     Location previous = file.location() != null ? file.location() : stored(engine, memberId);
     if (previous != null && !CopyDecision.isCopy(previous, file.refusedAsCopy(), now, movedFrom)) {
       return;
@@ -52,7 +52,9 @@ public final class CopyCheck {
     throw DataDirectory.refuse(config.dataDir(), finding + "; " + remedy(previous.name()));
   }
 
-  /** Returns what an operator can do about a directory that is taken for a copy of a member's. */
+  /**
+   * Returns the advice for an operator whose directory appears to be a copy of the named member's.
+   */
   public static String remedy(String name) {
     return ("a copied data directory must not vote in place of the original. To add this machine as"
             + " a new member, empty its data directory. If the member was moved here and its"
@@ -66,7 +68,7 @@ public final class CopyCheck {
     }
   }
 
-  /** Stands in for the record that a directory of an earlier release lacks. */
+  /** The fallback for a directory from an earlier release, which didn't record its location. */
   private static @Nullable Location listed(MemberTable members, long memberId) {
     Member member = members.get(memberId);
     return member == null || member.getName().isEmpty()

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recognizes a data directory of etcd. A member that started empty beside it would look to its
- * clients as if everything had been deleted.
+ * Detects an etcd data directory. If a member started empty alongside etcd's data, its clients
+ * would think that everything had been deleted.
  */
 public final class EtcdDirectory {
 
@@ -26,9 +26,9 @@ public final class EtcdDirectory {
   private EtcdDirectory() {}
 
   /**
-   * Looks for etcd's data where this member is going to keep its own. Changes nothing.
+   * Looks for etcd data where this member is about to store its own. Modifies nothing.
    *
-   * @param firstStart whether the directory holds no member of Mooring
+   * @param firstStart whether the directory contains no Mooring member yet
    * @throws io.mooring.base.StartException with the command that converts the data
    */
   public static void check(NodeConfig config, boolean firstStart) {
@@ -49,7 +49,7 @@ public final class EtcdDirectory {
     }
   }
 
-  /** The part of {@link #check} that refuses a first start. */
+  /** Throws if the data directory contains etcd data, as {@link #check} does on first startup. */
   public static void refuseItsData(NodeConfig config) {
     Path root = config.dataDir().toAbsolutePath().normalize();
     if (holdsData(root)) {
@@ -61,13 +61,16 @@ public final class EtcdDirectory {
     }
   }
 
-  /** Installers create {@code snap} and {@code wal} in advance, so only their files count. */
+  /** Installers create {@code snap} and {@code wal} in advance, so only files inside them count. */
   private static boolean holdsData(Path root) {
     File[] log = root.resolve("member/wal").toFile().listFiles((in, name) -> name.endsWith(".wal"));
     return Files.exists(root.resolve("member/snap/db")) || (log != null && log.length > 0);
   }
 
-  /** Returns a shell command after which the member starts with the same settings. */
+  /**
+   * Returns a shell command that converts the data, so that the member starts with the same
+   * settings.
+   */
   private static String conversion(Path root, NodeConfig config) {
     Path kept = root.resolve("member.etcd");
     List<String> members = new ArrayList<>();

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a member that does not run yet a cluster of one: for {@code mooring recover}, and for
- * {@code force-new-cluster} as far as the {@link ForceDecision} allows. All methods block.
+ * Turns a stopped member into a single-member cluster, for {@code mooring recover} and, if {@link
+ * ForceDecision} allows it, for {@code force-new-cluster}. All methods block.
  */
 public final class ForcedCluster {
 
@@ -38,11 +38,11 @@ public final class ForcedCluster {
   private ForcedCluster() {}
 
   /**
-   * Handles the flag at a start. The caller stores afterwards that the flag was set. A crash in
-   * between repeats the entry, which is harmless, since no member can have joined.
+   * Handles force-new-cluster at startup. The caller then records that the flag was set. A crash in
+   * between writes the entry again, which is harmless because no member can have joined.
    *
-   * @param stored what the data directory has recorded
-   * @return whether the flag has acted
+   * @param stored what the data directory recorded about the previous startup
+   * @return whether the flag took effect
    */
   public static boolean atStart(
       NodeConfig config,
@@ -65,7 +65,8 @@ public final class ForcedCluster {
       force(directory, log, members.list(), PeerUrls.texts(config.urls().advertisePeer()));
       return true;
     }
-    // Scripts set the flag after the restore of a single member, where it has nothing to do.
+    // Don't warn after a single-member restore, where scripts set the flag and it has nothing to
+    // do.
     if (stored != PreviousStart.UNKNOWN
         || !LogPreview.of(log, engine, log.last().index()).isAlone(memberId)) {
       LOG.warn(
@@ -78,11 +79,11 @@ public final class ForcedCluster {
   }
 
   /**
-   * Writes the entry that removes all other members. Before that it adds their peer URLs to those
-   * that this member goes on calling, so that they found no other cluster on empty disks (R31).
+   * Writes the entry that removes all other members. First adds their peer URLs to those that this
+   * member keeps contacting, so that they don't bootstrap another cluster on empty disks (R31).
    *
-   * @param members of the cluster after the last entry of the log
-   * @param peerUrls count only if the cluster has removed this member
+   * @param members the cluster's members as of the last log entry
+   * @param peerUrls used only if this member has been removed from the cluster
    */
   static void force(
       DataDirectory directory, SegmentLog log, List<Member> members, List<String> peerUrls)
@@ -95,16 +96,17 @@ public final class ForcedCluster {
         .filter(member -> member.getID() != memberId)
         .forEach(member -> formerUrls.addAll(member.getPeerURLsList()));
     directory.record(file, List.copyOf(formerUrls));
-    directory.record(KnownClusterFile.PEERS, List.of()); // no repair may bring their state back
+    directory.record(KnownClusterFile.PEERS, List.of()); // a repair must not bring their state back
     Member alone = Member.newBuilder().setID(memberId).addAllPeerURLs(peerUrls).build();
     FoundCluster forced = FoundCluster.newBuilder().addMembers(alone).setForce(true).build();
     InitialEntries.force(log, memberId, Command.newBuilder().setFoundCluster(forced).build());
   }
 
   /**
-   * Reads from the log what an earlier release has not recorded. There each start with the flag
-   * wrote a forced entry, and then published the member, as every start does. So a log without
-   * forced entries is proof if it is whole, or reaches back to a start.
+   * Infers from the Raft log whether the previous startup had the flag, which earlier releases
+   * didn't record. In those releases, each startup with the flag wrote a forced entry and then,
+   * like every startup, published the member. A log without forced entries therefore proves that
+   * the flag was absent, if it is complete or reaches back to a startup.
    */
   private static PreviousStart trace(SegmentLog log, long memberId) {
     boolean reachesStart = log.previous().index() == 0;

@@ -21,14 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares lists of peer URLs like etcd: first as text, and if they differ by the IP addresses of
- * their hosts. Blocks while names are looked up.
+ * Compares lists of peer URLs as etcd does: first as text and, if that differs, by their hosts' IP
+ * addresses. Blocks during DNS lookups.
  */
 public final class PeerUrls {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerUrls.class);
 
-  /** As in etcd. The name of a new pod or container appears in DNS some seconds after its start. */
+  /** As in etcd. A new pod's or container's name takes a few seconds to appear in DNS. */
   private static final long WAIT_FOR_NAMES_NS = TimeUnit.SECONDS.toNanos(30);
 
   private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
@@ -41,11 +41,11 @@ public final class PeerUrls {
   }
 
   /**
-   * Finds the member that has some URLs. While there is none and a name does not resolve, waits up
-   * to 30 s for that name.
+   * Finds the member that has the given URLs. If none matches and a host name doesn't resolve,
+   * waits up to 30 s for it.
    *
-   * @param members URLs by the name of their member
-   * @return the name of the member, or null
+   * @param members peer URLs by member name
+   * @return the member's name, or null
    */
   static @Nullable String find(List<URI> urls, Map<String, List<URI>> members) {
     for (Map.Entry<String, List<URI>> member : members.entrySet()) {
@@ -80,15 +80,15 @@ public final class PeerUrls {
     return others.stream().allMatch(b -> some.stream().anyMatch(a -> isSame(a, b, failures)));
   }
 
-  /** Returns whether two URLs lead to the same port of the same machine at this moment. */
+  /** Returns whether two URLs currently resolve to the same host and port. */
   static boolean isSame(URI a, URI b) {
     return isSame(a, b, new TreeMap<>());
   }
 
   /**
-   * One common address is enough, since DNS servers rotate those of a name.
+   * One address in common is enough, because DNS servers rotate a name's addresses.
    *
-   * @param failures receives each URL whose name does not resolve, with the reason
+   * @param failures receives each URL whose host name doesn't resolve, with the reason
    */
   private static boolean isSame(URI a, URI b, Map<URI, String> failures) {
     if (MemberUrl.socketPath(a) != null
@@ -113,7 +113,7 @@ public final class PeerUrls {
     }
   }
 
-  /** Returns the difference between two lists, with the text of etcd. */
+  /** Describes the difference between two lists, in etcd's wording. */
   static String difference(Collection<URI> some, Collection<URI> others) {
     if (some.size() != others.size()) {
       return "len(%s) != len(%s)".formatted(quoted(texts(some)), quoted(texts(others)));
@@ -148,7 +148,7 @@ public final class PeerUrls {
         String address = InetAddress.getByName(host).getHostAddress();
         all.add(url.getScheme() + "://" + address + ":" + MemberUrl.port(url));
       } catch (UnknownHostException e) {
-        all.add(url.toString()); // equal only to the same text
+        all.add(url.toString()); // matches only the identical text
       }
     }
     return all;

@@ -32,9 +32,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running cluster, of Mooring or etcd, as the options of etcdctl name it: a {@link MooringClient}
- * for the discovery of a new cluster and for the commands. It uses only the given endpoints, fails
- * at once when none can be reached, and words its failures for an operator. Its methods block.
+ * A running Mooring or etcd cluster, specified with etcdctl's options. It wraps a {@link
+ * MooringClient} for token discovery and for the CLI commands. It uses only the given endpoints,
+ * fails immediately if none is reachable, and phrases its errors for an operator. Its methods
+ * block.
  */
 public final class RemoteCluster implements AutoCloseable {
 
@@ -44,7 +45,7 @@ public final class RemoteCluster implements AutoCloseable {
   private final @Nullable AuthenticateRequest login;
   private final MooringClient client;
 
-  /** The cluster did not answer, or could not do now what it was asked for. It may later. */
+  /** The cluster did not respond, or cannot handle the request right now. A retry may succeed. */
   public static final class UnavailableException extends StartException {
     private static final long serialVersionUID = 1L;
 
@@ -54,12 +55,12 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   /**
-   * Prepares the client. The first call connects and logs in.
+   * Creates the client. The first call connects and authenticates.
    *
-   * @param options values by the names of etcdctl's flags: endpoints, user, password, and those of
-   *     {@link ClientTls#read}
-   * @param timeout for each call
-   * @throws ConfigException names an option that cannot be used
+   * @param options values keyed by etcdctl flag name: endpoints, user, password, and those that
+   *     {@link ClientTls#read} accepts
+   * @param timeout the timeout for each call
+   * @throws ConfigException if an option is invalid, which it names
    */
   public RemoteCluster(Map<String, String> options, Duration timeout) {
     endpoints = endpointsIn(options);
@@ -70,7 +71,7 @@ public final class RemoteCluster implements AutoCloseable {
             .endpoints(endpoints())
             .discoverMembers(false)
             .timeout(timeout)
-            .maxResponseBytes(Integer.MAX_VALUE); // one revision may have any number of changes
+            .maxResponseBytes(Integer.MAX_VALUE); // one revision can contain any number of changes
     if (tls != null) {
       Tls trust = Tls.of(tls.context());
       builder.tls(tls.verifies() ? trust : trust.withoutHostnameVerification());
@@ -90,10 +91,10 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   /**
-   * Returns the endpoints in etcdctl's options, at least one. All use TLS if one does, or if a CA
-   * is given.
+   * Returns the endpoints from etcdctl-style options; there is at least one. All use TLS if any
+   * does, or if a CA is given.
    *
-   * @throws ConfigException names an invalid endpoint
+   * @throws ConfigException if an endpoint is invalid, which it names
    */
   public static List<Endpoint> endpointsIn(Map<String, String> options) {
     List<Endpoint> given =
@@ -108,7 +109,7 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   private static Endpoint endpoint(String text) {
-    // As for etcdctl, a user or a path in a URL means nothing.
+    // Like etcdctl, ignore a URL's user info and path.
     String address = text.replaceFirst("^(https?://)?[^/]*@", "$1");
     try {
       return Endpoint.parse(address.replaceFirst("^(https?://[^/]+)/.*", "$1"), false);
@@ -126,7 +127,7 @@ public final class RemoteCluster implements AutoCloseable {
     }
   }
 
-  /** As in etcdctl, a user is only a name when there is a password beside it. */
+  /** As in etcdctl, the user option is name:password unless a separate password is given. */
   private static void logIn(
       ClientBuilder builder, @Nullable String user, @Nullable String password) {
     if (user == null) {
@@ -140,47 +141,51 @@ public final class RemoteCluster implements AutoCloseable {
     builder.user(parts[0], parts[1]);
   }
 
-  /** The client. Pass its failures to {@link #explain}, or its futures to {@link #await}. */
+  /**
+   * Returns the client. Pass its failures to {@link #explain}, or its futures to {@link #await}.
+   */
   public MooringClient client() {
     return client;
   }
 
-  /** The client's transport, for what only etcd's own messages can say. */
+  /** Returns the client's transport, for requests that need etcd's raw messages. */
   public Transport transport() {
     return Internals.transport(client);
   }
 
-  /** The TLS of the connections; null without. */
+  /** Returns the connections' TLS settings, or null for plaintext. */
   public @Nullable ClientTls tls() {
     return tls;
   }
 
-  /** The request for a token of the given user, for calls over HTTP; null without a user. */
+  /**
+   * Returns the request that obtains the user's token for HTTP calls, or null if there is no user.
+   */
   public @Nullable AuthenticateRequest login() {
     return login;
   }
 
-  /** The URLs of the given endpoints. */
+  /** Returns the endpoints' URLs. */
   public List<String> endpoints() {
     return endpoints.stream().map(Endpoint::toString).toList();
   }
 
-  /** Sends one of etcd's messages, and waits as {@link #await} does. */
+  /** Sends a raw etcd request, and waits for the response like {@link #await}. */
   public <Q extends MessageLite, R extends MessageLite> R call(Rpc<Q, R> rpc, Q request) {
     return await(transport().call(Call.of(rpc, request)));
   }
 
-  /** Calls with a timeout of its own, such as for a hash of the whole store. */
+  /** Sends a request with a custom timeout, for example to hash the entire store. */
   public <Q extends MessageLite, R extends MessageLite> R call(
       Rpc<Q, R> rpc, Q request, Duration timeout) {
     return await(transport().call(Call.of(rpc, request).timeout(timeout)));
   }
 
   /**
-   * Waits for a future of the client.
+   * Waits for a future returned by the client.
    *
-   * @throws UnavailableException when it fails, but may succeed later
-   * @throws StartException when the cluster refuses it for good
+   * @throws UnavailableException if it fails but a retry may succeed
+   * @throws StartException if the cluster rejects the request permanently
    */
   public <T> T await(CompletableFuture<T> future) {
     try {
@@ -190,19 +195,19 @@ public final class RemoteCluster implements AutoCloseable {
     }
   }
 
-  /** Waits for some time. */
+  /** Sleeps for the given number of milliseconds. */
   public void pause(long ms) {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     transport().schedule(TimeUnit.MILLISECONDS.toNanos(ms), () -> over.complete(true));
     await(over);
   }
 
-  /** Returns the exception that {@link #await} throws. For TLS it takes another connection. */
+  /** Returns the exception that {@link #await} throws. May open a connection to diagnose TLS. */
   public StartException explain(MooringException failure) {
     return explain(failure, endpoints);
   }
 
-  /** Like {@link #explain(MooringException)}, for a call that went to one member. */
+  /** Like {@link #explain(MooringException)}, for a call to one specific member. */
   public StartException explain(MooringException failure, String url) {
     return explain(failure, List.of(endpoint(url)));
   }
@@ -231,9 +236,7 @@ public final class RemoteCluster implements AutoCloseable {
         : text + "; start a member with mooring, or specify running members with --endpoints";
   }
 
-  /**
-   * Whether a port has accepted a connection that has then failed, as it does when TLS is wrong.
-   */
+  /** Whether the connection was accepted and then failed, as happens when TLS is misconfigured. */
   private static boolean wasCutOff(Throwable failure) {
     Throwable root = failure;
     while (root.getCause() != null) {

@@ -9,24 +9,26 @@ import io.mooring.log.SegmentLog;
 import io.mooring.machine.cluster.MemberTable;
 
 /**
- * Guards the first start after a restore. A restore that is not told the other members makes a
- * cluster of one, and a start ignores {@code initial-cluster} once there is data. Three machines
- * that are restored in this way would be three clusters, each of which takes writes.
+ * Checks the first startup after a restore. A restore that isn't given the other members creates a
+ * single-member cluster, and startup ignores {@code initial-cluster} once there is data. Three
+ * machines restored that way would form three clusters, each accepting writes.
  */
 public final class RestoreCheck {
 
   private RestoreCheck() {}
 
   /**
-   * Refuses a member that was restored alone and has not run since, if its settings name others.
+   * Rejects a member that was restored as a single-member cluster and has not run since, if its
+   * settings list other members.
    *
-   * @throws StartException says how to go on
+   * @throws StartException says how to proceed
    */
   public static void check(NodeConfig config, SegmentLog log, MvccEngine engine) {
     NodeConfig.Cluster cluster = config.cluster();
     boolean namesOthers =
         cluster.members().size() > 1 || cluster.srv() != null || cluster.discovery() != null;
-    // A restore leaves an empty log after its state, and a cluster of one appends when it starts.
+    // A restore leaves the log empty after the restored state, and a single-member cluster appends
+    // to it on startup.
     boolean justRestored =
         log.previous().index() == DatabaseLoader.APPLIED
             && log.last().index() == DatabaseLoader.APPLIED;

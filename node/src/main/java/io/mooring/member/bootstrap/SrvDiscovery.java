@@ -16,18 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the members of a new cluster in DNS, as {@code discovery-srv} asks for. The records are
- * those of etcd:
+ * Implements {@code discovery-srv}, which finds a new cluster's members in DNS. The records are the
+ * same as etcd's:
  *
  * <pre>
  *   _etcd-server-ssl._tcp.example.com  SRV 0 0 2380 a.example.com.    https://a.example.com:2380
  *   _etcd-server._tcp.example.com      SRV 0 0 2380 b.example.com.    http://b.example.com:2380
  * </pre>
  *
- * <p>With {@code discovery-srv-name x} the services are {@code _etcd-server-ssl-x} and {@code
- * _etcd-server-x}. A host and port that both services list is one member, which is assumed to use
- * the same scheme as this one. Lookups block for some seconds at most; only a first start needs
- * them.
+ * <p>With {@code discovery-srv-name x}, the services are {@code _etcd-server-ssl-x} and {@code
+ * _etcd-server-x}. A host and port listed under both services counts as one member, which is
+ * assumed to use the same scheme as this one. Lookups block for at most a few seconds, and only the
+ * first startup needs them.
  */
 public final class SrvDiscovery {
 
@@ -40,10 +40,9 @@ public final class SrvDiscovery {
   }
 
   /**
-   * Returns the settings with the members that DNS names. Settings without discovery are returned
-   * as they are.
+   * Returns the settings with the members found in DNS, or unchanged if discovery-srv is not set.
    *
-   * @throws StartException when there are no records, or none of them is this member's
+   * @throws StartException if there are no records, or none matches this member
    */
   public NodeConfig resolve(NodeConfig config) {
     NodeConfig.Srv srv = config.cluster().srv();
@@ -58,7 +57,8 @@ public final class SrvDiscovery {
     if (found.isEmpty() && !failures.isEmpty()) {
       throw new StartException("discovery-srv: " + String.join("; ", failures));
     }
-    // As in etcd, one service is enough: some servers answer with an error for an unknown name.
+    // As in etcd, one service is enough, because some DNS servers return an error for an unknown
+    // name.
     failures.forEach(failure -> LOG.warn("discovery-srv: {}", failure));
     if (found.isEmpty()) {
       throw refuse(
@@ -78,7 +78,7 @@ public final class SrvDiscovery {
         continue;
       }
       if (config.name().equals(String.valueOf(others))) {
-        others++; // the others are numbered until they publish their names
+        others++; // peers are numbered until they publish their names; skip this member's name
       }
       String name = own.contains(url) ? config.name() : String.valueOf(others++);
       members.computeIfAbsent(name, n -> new ArrayList<>()).add(url);

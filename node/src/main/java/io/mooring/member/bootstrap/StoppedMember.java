@@ -41,11 +41,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data directory of a member that does not run, for {@code mooring recover} and {@code mooring
- * verify}. Its store is verified. It is opened with the engine and the log directory that it has,
- * whatever the settings say; {@code wal-dir} counts only for a log that has moved. It stays locked
- * until {@link #close}. Only {@link #recover} and {@link #clearRefutedMark} change a file. One
- * thread; all methods block.
+ * The data directory of a stopped member, for {@code mooring recover} and {@code mooring verify}.
+ * Opening it verifies the store. It uses the engine and log directory that it already has,
+ * regardless of the settings; {@code wal-dir} matters only if the log has moved. The directory
+ * stays locked until {@link #close}. Only {@link #recover} and {@link #clearRefutedMark} modify
+ * files. Not thread-safe; all methods block.
  */
 public final class StoppedMember implements AutoCloseable {
 
@@ -56,17 +56,18 @@ public final class StoppedMember implements AutoCloseable {
   private final Survivor survivor;
   private final long appliedIndex;
 
-  /** Read-only, until a recovery opens it for writing. */
+  /** Read-only until a recovery reopens it for writing. */
   private DataDirectory directory;
 
   /**
-   * What a member would begin a new cluster with. Of several members of one cluster, that with the
-   * highest term, and then the highest index, has every write that any of them knows as committed.
+   * The state from which a member would start a new cluster. Among a cluster's members, the one
+   * with the highest term, and then the highest index, has every write that any of them knows to be
+   * committed.
    *
    * @param name empty if the member has never recorded one
-   * @param last the last entry of its log
-   * @param revision of the store after that entry
-   * @param others the members that a recovery removes
+   * @param last the last entry in its Raft log
+   * @param revision the store's revision after that entry
+   * @param others the members that a recovery would remove
    */
   public record Survivor(
       Path directory,
@@ -92,7 +93,8 @@ public final class StoppedMember implements AutoCloseable {
       SegmentLog.checkOwner(logFiles, logConfig);
       Path store = directory.engines().liveOnceSettled(SegmentLog.beginning(logFiles, logConfig));
       try (MvccEngine engine = openEngine(configured, store)) {
-        if (purpose == Purpose.VERIFY) { // also the segments that only a lagging member would need
+        if (purpose
+            == Purpose.VERIFY) { // also read the segments that only a lagging member would need
           SegmentLog.open(logFiles, logConfig, files, 0).close(false);
         }
         appliedIndex = engine.state().appliedIndex();
@@ -112,15 +114,15 @@ public final class StoppedMember implements AutoCloseable {
   }
 
   /**
-   * Locks and reads the data directory of some settings.
+   * Locks and reads the configured data directory.
    *
-   * @throws StartException if it is in use, damaged, or has no data
+   * @throws StartException if it is in use, corrupt or empty
    */
   public static StoppedMember open(NodeConfig config) {
     return open(config, Purpose.RECOVER);
   }
 
-  /** Like {@link #open(NodeConfig)}, but reads the whole log, and accepts one without entries. */
+  /** Like {@link #open(NodeConfig)}, but reads the entire Raft log, and accepts an empty one. */
   public static StoppedMember openToVerify(NodeConfig config) {
     return open(config, Purpose.VERIFY);
   }
@@ -156,9 +158,10 @@ public final class StoppedMember implements AutoCloseable {
   }
 
   /**
-   * Removes a mark that the passed verification has refuted, and returns whether there was one.
+   * Removes a corruption marker that the successful verification has disproved, and returns whether
+   * there was one.
    *
-   * @throws StartException for a mark that no verification can refute
+   * @throws StartException if the marker is of a kind that verification cannot disprove
    */
   public boolean clearRefutedMark() {
     DamageMark mark = directory.format().mark();
@@ -181,13 +184,13 @@ public final class StoppedMember implements AutoCloseable {
     }
   }
 
-  /** The member as it was found. */
+  /** Returns the member's state when the directory was opened. */
   public Survivor survivor() {
     return survivor;
   }
 
   /**
-   * Makes the member a cluster of one, durably.
+   * Durably turns the member into a single-member cluster.
    *
    * @throws StartException if the directory cannot be written
    */
@@ -213,18 +216,18 @@ public final class StoppedMember implements AutoCloseable {
   }
 
   private void force(SegmentLog log) throws IOException {
-    if (!log.last().equals(survivor.last)) { // between the two locks
+    if (!log.last().equals(survivor.last)) { // it ran between the read lock and the write lock
       throw DataDirectory.refuse(
           directory.root(), "the member was running a moment ago; retry the command");
     }
     DirectoryFile file = directory.directories();
-    if (file.joining()) { // first, since a member that is joining may discard its data
+    if (file.joining()) { // do this first, because a joining member may discard its data
       directory.store(file.joined());
     }
     Location location = file.location() != null ? file.location() : CopyCheck.location(config);
     ForcedCluster.force(directory, log, survivor.others, location.peerUrls());
     checkNoFailure();
-    directory.clearMark(); // last: only now it has no votes that it could have forgotten
+    directory.clearMark(); // must be last: only now can forgotten votes no longer matter
   }
 
   @Override
@@ -234,7 +237,7 @@ public final class StoppedMember implements AutoCloseable {
     }
   }
 
-  /** Files that root creates here would keep the member from starting. */
+  /** Files created here by root would prevent the member from starting. */
   private static void checkUser(Path root) {
     Path member = DataFile.MEMBER.in(root);
     try {

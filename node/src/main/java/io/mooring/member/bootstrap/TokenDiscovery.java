@@ -21,16 +21,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the members of a new cluster in another cluster, of Mooring or etcd, as {@code
- * discovery-token} asks for. The keys are those of etcd:
+ * Implements {@code discovery-token}, which finds a new cluster's members through another Mooring
+ * or etcd cluster. The keys are the same as etcd's:
  *
  * <pre>
  *   /_etcd/registry/TOKEN/_config/size      3                      written by the operator
  *   /_etcd/registry/TOKEN/members/ID        a=http://10.0.0.1:2380  written by each member
  * </pre>
  *
- * <p>The first members to register form the cluster. Each of them waits until all have come, so
- * this blocks for as long as that takes; only a first start needs it.
+ * <p>The first members to register form the cluster. Each blocks, with no timeout, until all of
+ * them have registered. Only the first startup needs discovery.
  */
 public final class TokenDiscovery {
 
@@ -58,11 +58,10 @@ public final class TokenDiscovery {
   }
 
   /**
-   * Returns the settings with the members that have registered. Settings without a token are
-   * returned as they are.
+   * Returns the settings with the registered members, or unchanged if there is no discovery token.
    *
-   * @param aborted ends the wait for the others
-   * @throws StartException when the size of the cluster is not set there, or others have filled it
+   * @param aborted whether to stop waiting for the other members
+   * @throws StartException if the cluster size is not set, or the cluster is already full
    */
   public static NodeConfig resolve(NodeConfig config, BooleanSupplier aborted) {
     Discovery discovery = config.cluster().discovery();
@@ -75,7 +74,10 @@ public final class TokenDiscovery {
     }
   }
 
-  /** Repeats the whole until it succeeds: it changes nothing but the key of this member. */
+  /**
+   * Retries the whole procedure until it succeeds. That is safe, as it only writes this member's
+   * key.
+   */
   private Map<String, List<URI>> join() {
     for (long pauseMs = POLL_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
       try {
@@ -135,7 +137,7 @@ public final class TokenDiscovery {
     return Integer.parseInt(value);
   }
 
-  /** Returns the rows of the registered members, in the order of their registration. */
+  /** Returns the registered members' key-value pairs, in registration order. */
   private List<KeyValue> members() {
     Get rows = Get.prefix(prefix + "members/").ascending(Get.Sort.CREATE_REVISION);
     return connection.await(connection.client().execute(rows)).keyValues();

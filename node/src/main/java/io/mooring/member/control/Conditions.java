@@ -15,23 +15,19 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The clock, the disk and the network that a {@link ControlledMember} believes to have. Any thread.
- */
+/** The simulated clock, disk and network conditions of a {@link ControlledMember}. Thread-safe. */
 final class Conditions implements Hooks {
 
   private static final InheritableThreadLocal<@Nullable Object> TAG =
       new InheritableThreadLocal<>();
 
-  /**
-   * Below the floors of {@link DiskSpace}, with space left for the deletes that are the way out.
-   */
+  /** Below the {@link DiskSpace} thresholds, but with room for the deletes needed to recover. */
   private static final DiskSpace.Disk FULL = new DiskSpace.Disk(24L << 20, 1L << 30);
 
-  /** Beyond it, differences of nanoseconds would overflow. */
+  /** Limits the clock offset, so that nanosecond differences cannot overflow. */
   private static final Duration MAX_AHEAD = Duration.ofDays(100 * 365);
 
-  /** A delay of syncs. Its latch ends those in progress when another delay replaces it. */
+  /** An fsync delay. When it is replaced, its latch releases the fsyncs that are still waiting. */
   private record Delay(long ns, CountDownLatch replaced) {}
 
   private final Object tag;
@@ -134,7 +130,7 @@ final class Conditions implements Hooks {
     return cut.contains(memberId);
   }
 
-  /** Lets go of a member that is stopping. */
+  /** Drops the network reference and the fsync delay when the member stops. */
   void release() {
     network = null;
     delaySyncs(Duration.ZERO);

@@ -31,34 +31,33 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of a member whose clock, network and disk a test controls. It is the test kit's way into
- * a member, and not a supported API: it may change in any release.
+ * One run of a member whose clock, network and disk are controlled by a test. It is the test kit's
+ * entry point into a member, and not a supported API: it may change in any release.
  *
- * <p>Any thread but the member's own; calls that change something must not overlap. The clock, a
- * cut and the state of the disk may be set before the start. What needs a running member throws
- * {@link IllegalStateException} without one.
+ * <p>May be called from any thread except the member's own, but mutating calls must not overlap.
+ * The clock, partitions and disk state may be set before startup. Methods that need a running
+ * member throw {@link IllegalStateException} if there is none.
  */
 public final class ControlledMember implements AutoCloseable {
 
   private final Conditions conditions;
   private final EmbeddedMember member;
 
-  /** What a stop runs to complete the calls in progress, such as an {@link #advance}. */
+  /** Run on shutdown to complete pending calls, such as {@link #advance}. */
   private final Set<Runnable> onStop = ConcurrentHashMap.newKeySet();
 
   private volatile boolean stopping;
 
-  /** The event loops wait for it; null unless the member is paused. */
+  /** The paused event loops block on this. Null unless the member is paused. */
   private volatile @Nullable CompletableFuture<Void> resumed;
 
   /**
-   * Prepares a member.
+   * Creates a member without starting it.
    *
-   * @param flags values by flag name, with the defaults of {@link EmbeddedSettings}
+   * @param flags values by flag name, with the defaults from {@link EmbeddedSettings}
    * @param tag see {@link #currentTag}
-   * @param onFatal called when the member has stopped by itself: after a fatal fault, or its
-   *     removal
-   * @throws IllegalArgumentException names the setting and the rule that it breaks
+   * @param onFatal called when the member stops on its own, after a fatal error or its removal
+   * @throws IllegalArgumentException if a setting is invalid; names the setting and the rule
    */
   public ControlledMember(
       Map<String, String> flags,
@@ -91,7 +90,7 @@ public final class ControlledMember implements AutoCloseable {
             conditions);
   }
 
-  /** Returns the tag of the member to which the calling thread belongs; null for none. */
+  /** Returns the tag of the member that owns the calling thread, or null if none does. */
   public static @Nullable Object currentTag() {
     return Conditions.currentTag();
   }
@@ -101,23 +100,27 @@ public final class ControlledMember implements AutoCloseable {
     return member.start();
   }
 
-  /** Whether the member has started, and has neither been stopped nor stopped by itself. */
+  /** Whether the member has started and has not stopped for any reason. */
   public boolean isRunning() {
     return member.isRunning();
   }
 
-  /** Stops the member like the server at a signal, and waits until nothing of it is left. */
+  /**
+   * Stops the member gracefully, as the server does on a signal, and waits until it is fully
+   * closed.
+   */
   @Override
   public void close() {
     release();
     member.close(true);
   }
 
-  /** Stops the member as others see a process die, and waits until nothing of it is left. */
+  /** Stops the member so that others see a process crash, and waits until it is fully closed. */
   public void kill() {
     RunningMember running = member.running();
     if (running != null) {
-      // Before a paused member resumes, or it would serve what has arrived in the meantime.
+      // Do this before a paused member resumes, or it would serve the requests that arrived during
+      // the pause.
       running.core().loops().connections().closeAll();
       running.core().abort();
     }
@@ -132,7 +135,7 @@ public final class ControlledMember implements AutoCloseable {
     onStop.forEach(Runnable::run);
   }
 
-  /** The URLs on which the member listens for clients, with their real ports. */
+  /** Returns the client listen URLs, with their actual ports. */
   public List<URI> clientUrls() {
     return member.config().urls().listenClient();
   }
@@ -150,7 +153,7 @@ public final class ControlledMember implements AutoCloseable {
     return member.isLeader();
   }
 
-  /** The leader as this member knows it; 0 for none. */
+  /** Returns the leader known to this member, or 0 if there is none. */
   public long leaderId() {
     return core().raft().status().leaderId();
   }
@@ -172,12 +175,12 @@ public final class ControlledMember implements AutoCloseable {
     return core().apply().view().revision();
   }
 
-  /** The newest state. */
+  /** Returns the latest applied state. */
   public View view() {
     return core().apply().view();
   }
 
-  /** Proposes a command, past the guards of the services. Fails with an {@code EtcdException}. */
+  /** Proposes a command, bypassing the services' checks. Failures are {@code EtcdException}s. */
   public CompletableFuture<Outcome> propose(Command command) {
     MemberCore core = core();
     return core.raft()
@@ -186,7 +189,9 @@ public final class ControlledMember implements AutoCloseable {
         .toCompletableFuture();
   }
 
-  /** Stops all event loops, and returns when they stand. Sockets stay open, as after SIGSTOP. */
+  /**
+   * Pauses all event loops, and returns once they are blocked. Sockets stay open, as with SIGSTOP.
+   */
   public void pause() {
     List<Executor> loops = new ArrayList<>(core().loops().eventLoops());
     RunningMember running = member.running();
@@ -201,7 +206,7 @@ public final class ControlledMember implements AutoCloseable {
     }
   }
 
-  /** Ends a pause, if there is one. */
+  /** Resumes the member if it is paused. */
   public void resume() {
     CompletableFuture<Void> end = resumed;
     resumed = null;
@@ -211,8 +216,8 @@ public final class ControlledMember implements AutoCloseable {
   }
 
   /**
-   * Sends nothing more to these members, and again to all others. A partition needs a cut on each
-   * of its sides. A snapshot that is being sent goes on.
+   * Stops sending to the given members, and resumes sending to all others. A partition requires
+   * this call on both sides. A snapshot transfer that is in progress continues.
    */
   public void cut(Set<Long> memberIds) {
     conditions.cut(memberIds);
@@ -226,8 +231,8 @@ public final class ControlledMember implements AutoCloseable {
   }
 
   /**
-   * Discards all that is sent on the client connections that are open now; their requests still
-   * run.
+   * Discards all output on the currently open client connections. Their requests are still
+   * executed.
    */
   public void muteClients() {
     core().loops().connections().forEach(channel -> channel.pipeline().addFirst(new Discard()));
@@ -242,17 +247,19 @@ public final class ControlledMember implements AutoCloseable {
     }
   }
 
-  /** Makes each sync of the log take so much longer, even with unsafe-no-fsync; zero ends that. */
+  /** Adds a delay to each Raft log fsync, even with unsafe-no-fsync. Zero removes the delay. */
   public void slowDisk(Duration perSync) {
     conditions.delaySyncs(perSync);
   }
 
-  /** Alters the free space that a snapshot or a copy of the store measures, on its thread. */
+  /** Overrides the free space seen by a snapshot or store copy. The function runs on its thread. */
   public void alterStandbySpace(LongUnaryOperator freeBytes) {
     conditions.alterStandbySpace(freeBytes);
   }
 
-  /** Makes the member measure a disk that is nearly full, or the real one; returns when it has. */
+  /**
+   * Simulates a nearly full disk or restores the real one, and waits until the member has noticed.
+   */
   public void fillDisk(boolean full) {
     conditions.fillDisk(full);
     RunningMember running = member.running();
@@ -264,10 +271,11 @@ public final class ControlledMember implements AutoCloseable {
   }
 
   /**
-   * Does what is due before the clock jumps, so that the time of a lease or a check that has just
-   * been added has begun. A paused member goes on when it resumes.
+   * Runs the work that is due before the clock jumps, so that the timers of newly added leases and
+   * health checks have started. If the member is paused, this continues when it resumes.
    *
-   * @return into how many jumps to divide the time, so that probes fail often enough in a row
+   * @return the number of jumps to divide the time into, so that probes can fail enough times in a
+   *     row
    */
   public CompletableFuture<Integer> prepareAdvance() {
     return whileRunning(
@@ -275,10 +283,10 @@ public final class ControlledMember implements AutoCloseable {
   }
 
   /**
-   * Sets the member's clock ahead, also before the start. Raft does not go by it.
+   * Advances the member's clock, even before startup. Raft doesn't use this clock.
    *
-   * @return on the leader its applied index, once the leases that have run out are revoked; 0 on
-   *     other members, and on a leader that is deposed or stopped before
+   * @return on the leader, its applied index after the expired leases have been revoked; 0 on other
+   *     members, and on a leader that is deposed or stopped first
    */
   public CompletableFuture<Long> advance(Duration time) {
     conditions.advance(time);
@@ -304,7 +312,7 @@ public final class ControlledMember implements AutoCloseable {
     return done.whenComplete((result, cause) -> onStop.remove(abandon));
   }
 
-  /** Waits until the event loops have run the tasks that they have, unless they are paused. */
+  /** Waits until the event loops have run their queued tasks, unless they are paused. */
   private void awaitEventLoops() {
     RunningMember running = member.running();
     if (running != null && resumed == null) {
@@ -312,7 +320,7 @@ public final class ControlledMember implements AutoCloseable {
     }
   }
 
-  /** Returns when every loop has begun to run a task. */
+  /** Submits a task to every event loop, and returns once all have started running it. */
   private static void runOnAll(List<Executor> loops, Runnable task) {
     List<Future<Void>> begun = new ArrayList<>();
     for (Executor loop : loops) {

@@ -5,16 +5,16 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** The files of a log on a disk whose syncs can be made slow. Any thread. */
+/** A Raft log file store that can delay each fsync. Thread-safe. */
 final class SlowFiles implements FileStore {
 
   private final FileStore real;
   private final Runnable delay;
 
   /**
-   * Wraps a store.
+   * Wraps a file store.
    *
-   * @param delay blocks before each sync of a file
+   * @param delay a blocking task that runs before each file sync
    */
   SlowFiles(FileStore real, Runnable delay) {
     this.real = real;

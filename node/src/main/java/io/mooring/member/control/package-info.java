@@ -1,7 +1,8 @@
 /**
- * A member whose clock, network and disk a test controls: the test kit's way into a member.
+ * The test kit's entry point into a member, which lets a test control the member's clock, network
+ * and disk. Start with {@link io.mooring.member.control.ControlledMember}.
  *
- * <p>It runs on the threads of the test. No other member loads these classes.
+ * <p>This code runs on the test's threads. Other members never load these classes.
  *
  * <p>Internal: not a supported API.
  */

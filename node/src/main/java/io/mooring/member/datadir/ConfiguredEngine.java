@@ -12,26 +12,26 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The storage engine of a member, with the settings that every store of it is opened with.
+ * A member's storage engine, with the settings used to open each of its stores.
  *
- * @param options checked values by name
+ * @param options validated option values by name
  * @param syncs see {@link EngineConfig#syncs}
  * @param readOnly see {@link EngineProvider#openReadOnly}
  */
 public record ConfiguredEngine(
     EngineProvider provider, Map<String, String> options, boolean syncs, boolean readOnly) {
 
-  /** Describes an engine whose stores are opened for writing. */
+  /** Creates a configuration that opens stores for writing. */
   public ConfiguredEngine(EngineProvider provider, Map<String, String> options, boolean syncs) {
     this(provider, options, syncs, false);
   }
 
-  /** Returns this engine for stores that must not change. */
+  /** Returns a copy that opens stores read-only. */
   public ConfiguredEngine asReadOnly() {
     return new ConfiguredEngine(provider, options, syncs, true);
   }
 
-  /** Returns what a data directory of this engine records. */
+  /** Returns the FORMAT file for a data directory that uses this engine. */
   public FormatFile format(Identity owner) {
     return FormatFile.of(provider.name(), provider.formatVersion(), owner);
   }
@@ -39,7 +39,8 @@ public record ConfiguredEngine(
   /**
    * Opens a store. Blocks.
    *
-   * @throws EngineException also for whatever else the engine's code throws, and then names its jar
+   * @throws EngineException on failure. Other exceptions from the engine are wrapped in one that
+   *     names the engine's jar
    */
   public MvccEngine open(EngineConfig config) {
     if (Files.notExists(config.directory())) {
@@ -50,7 +51,8 @@ public record ConfiguredEngine(
     }
     Thread thread = Thread.currentThread();
     ClassLoader previous = thread.getContextClassLoader();
-    // Libraries such as JDBC drivers look there, and threads that the engine starts inherit it.
+    // Libraries such as JDBC drivers use the context class loader, and the engine's threads inherit
+    // it.
     thread.setContextClassLoader(provider.getClass().getClassLoader());
     try {
       EngineConfig complete = config.withOptions(options).withSyncs(syncs);
@@ -71,8 +73,8 @@ public record ConfiguredEngine(
    * Opens a store and verifies all of it. Blocks.
    *
    * @param afterStep runs every few milliseconds, and may throw to cancel the verification
-   * @throws EngineException of kind {@code CORRUPT} if the store is damaged. It is closed then, and
-   *     its listener has not been told
+   * @throws EngineException of kind {@code CORRUPT} if the store is corrupt. The store is then
+   *     closed, and its listener has not been notified
    */
   public MvccEngine openVerified(EngineConfig config, Runnable afterStep) {
     FileCheck files = provider.checkFiles(config.directory());
@@ -90,7 +92,9 @@ public record ConfiguredEngine(
         });
   }
 
-  /** Opens a store that passes a check. Otherwise it is closed, and its listener is not told. */
+  /**
+   * Opens a store and runs a check. If that fails, closes the store without notifying its listener.
+   */
   public MvccEngine openChecked(EngineConfig config, Consumer<MvccEngine> check) {
     StandbyListener listener = new StandbyListener(config.listener());
     MvccEngine engine =

@@ -6,11 +6,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The record in {@link FormatFile} that a member is damaged:
+ * The corruption marker, which is stored in the {@link FormatFile}:
  *
  * <pre>
  *   damage=STORE
- *   damage-found=1798681200000      Unix time in milliseconds; it identifies the incident
+ *   damage-found=1798681200000      Unix time in milliseconds; identifies the incident
  *   damage-finding=...              one line for the operator
  * </pre>
  */
@@ -19,7 +19,7 @@ public record DamageMark(Damage damage, long foundUnixMs) {
   private static final int MAX_FINDING_CHARS = 800;
 
   /**
-   * Reads the lines of a mark; null if there are none.
+   * Parses the marker's lines, or returns null if there are none.
    *
    * @throws IllegalArgumentException if they are malformed
    */
@@ -40,7 +40,7 @@ public record DamageMark(Damage damage, long foundUnixMs) {
         .add("damage-finding", finding.substring(0, Math.min(finding.length(), MAX_FINDING_CHARS)));
   }
 
-  /** Says what was found, and when. */
+  /** Describes what was found, and when. */
   public String describe() {
     return "marked as corrupted at "
         + Instant.ofEpochSecond(foundUnixMs / 1_000)

@@ -25,15 +25,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data directory of one member, locked while this object is open. {@link DataFile} lists its
+ * A member's data directory, which is locked while this object is open. {@link DataFile} lists its
  * entries.
  *
- * <p>A first start writes FORMAT last. Where it exists, log and engine must exist, too: a member
- * that has lost one of them is refused, and never taken for a new one.
+ * <p>The first startup writes FORMAT last. If FORMAT exists, the Raft log and the engine must exist
+ * too: a member that has lost either is rejected, and is never mistaken for a new member.
  *
- * <p>A directory that is absent is created with mode 0700. An existing one keeps its mode and the
- * files of others ({@code /srv}, a volume shared by a group), but everything that the member
- * creates inside is private.
+ * <p>A missing directory is created with mode 0700. An existing one, such as {@code /srv} or a
+ * volume shared by a group, keeps its mode and any unrelated files, but everything that the member
+ * creates inside it is private.
  */
 public final class DataDirectory implements AutoCloseable {
 
@@ -100,10 +100,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Opens the directory of a member that has started before, without changing it, and keeps members
-   * out. Of the methods that write, the caller may use only {@link #clearMark}.
+   * Opens an existing member's directory without modifying it, and locks out running members.
+   * {@link #clearMark} is the only write method that the caller may use.
    *
-   * @param walDir where to look for the log if {@code member/log} leads to none
+   * @param walDir where to look for the Raft log if {@code member/log} doesn't lead to one
    * @throws StartException names the path and the remedy
    */
   public static DataDirectory openReadOnly(Path path, FormatFile wanted, @Nullable Path walDir) {
@@ -126,9 +126,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Locks and opens a directory, and creates it if it is absent.
+   * Locks and opens a directory, creating it if necessary.
    *
-   * @param wanted the format that a first start writes; for a later one, its engine must be the
+   * @param wanted the format to write on first startup; on a restart, its engine must match the
    *     stored one
    * @throws StartException names the path and the remedy
    */
@@ -137,22 +137,19 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Locks and opens a directory, and creates it if it is absent.
+   * Locks and opens a directory, creating it if necessary.
    *
-   * @param wanted the format that a first start writes; for a later one, its engine must be the
+   * @param wanted the format to write on first startup; on a restart, its engine must match the
    *     stored one
-   * @param walDir the place of the log, see {@link LogDirectory}. Null to leave it where it is,
-   *     which for a first start is inside the directory
+   * @param walDir the Raft log's location; see {@link LogDirectory}. Null leaves the log where it
+   *     is, which on first startup is inside the data directory
    * @throws StartException names the path and the remedy
    */
   public static DataDirectory open(Path path, FormatFile wanted, @Nullable Path walDir) {
     return open(path, wanted, walDir, Syncs.ON);
   }
 
-  /**
-   * Opens a directory whose changes may be left unsynced, see {@link #open(Path, FormatFile,
-   * Path)}.
-   */
+  /** Like {@link #open(Path, FormatFile, Path)}, but allows fsync to be disabled. */
   public static DataDirectory open(
       Path path, FormatFile wanted, @Nullable Path walDir, Syncs syncs) {
     Path root = path.toAbsolutePath().normalize();
@@ -173,44 +170,45 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** The directory itself, absolute. */
+  /** Returns the directory's absolute path. */
   public Path root() {
     return root;
   }
 
-  /** Whether this is the first start. */
+  /** Whether this is the first startup. */
   public boolean fresh() {
     return fresh;
   }
 
-  /** The stored format, or the one that this first start is going to write. */
+  /** Returns the stored format or, on first startup, the one that will be written. */
   public FormatFile format() {
     return format;
   }
 
-  /** Segments of the log. */
+  /** Returns the directory that contains the Raft log segments. */
   public Path log() {
     return log;
   }
 
-  /** The file in which automatic compaction keeps its samples of the revision. */
+  /** Returns the file in which automatic compaction stores its revision samples. */
   public Path revisionSamples() {
     return DataFile.REVISIONS.in(root);
   }
 
-  /** The file in which DNS keeps the owners of its labels. */
+  /** Returns the file in which the DNS server stores label ownership. */
   public Path dnsLabels() {
     return DataFile.DNS_LABELS.in(root);
   }
 
   /**
-   * Reads the ids of directories. A directory without an id, a new one or one of an older release,
-   * gets one now. If that cannot be stored, as on a full disk, the member runs without.
+   * Reads the directory IDs. If this directory has no ID, because it is new or from an older
+   * release, it is assigned one. If that cannot be saved, for example on a full disk, the member
+   * runs without one.
    */
   public DirectoryFile directories() throws IOException {
     DirectoryFile stored = DirectoryFile.read(root);
     if (stored != null && fresh && stored.ids().getServedCount() > 0) {
-      stored = null; // it has outlived the data that it stood for
+      stored = null; // left over from data that has been deleted
     }
     if (stored != null && stored.ids().getOwn() != 0) {
       return stored;
@@ -231,30 +229,30 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Returns the name and the peer URLs of the previous start; null if it has recorded none. */
+  /** Returns the name and peer URLs of the previous startup, or null if it didn't record them. */
   public @Nullable Location previousLocation() throws IOException {
     DirectoryFile stored = DirectoryFile.read(root);
     return stored == null ? null : stored.location();
   }
 
-  /** Replaces the ids of directories. One thread at a time; blocks. */
+  /** Replaces the DIRECTORIES file. Calls must not overlap. Blocks. */
   public void store(DirectoryFile directories) throws IOException {
     directories.write(root, syncs);
   }
 
-  /** Replaces a file of this directory atomically. Any thread; blocks. */
+  /** Atomically replaces a file in this directory. Thread-safe; blocks. */
   public void replace(Path file, byte[] content) throws IOException {
     syncs.replace(file, content);
   }
 
-  /** The engine directories; {@code settle} must run before the live engine is opened. */
+  /** Returns the engine directories. Call {@code settle} before opening the live engine. */
   public EngineGenerations engines() {
     return engines;
   }
 
   /**
-   * Makes the next engine generation, which is complete and durable, the live one, and records its
-   * other engine. The rename of member/FORMAT decides; {@link #seal} updates the copy.
+   * Makes the next engine generation live, and records its engine. The generation must be complete
+   * and durable. Renaming member/FORMAT is the commit point; {@link #seal} updates the copy.
    */
   public void switchEngine(ConfiguredEngine engine) throws IOException {
     FormatFile converted = engine.format(format.identity()).withMark(format.mark());
@@ -265,8 +263,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Ends a start whose log and engine fit the format. After a first start they must exist from now
-   * on.
+   * Completes a startup whose Raft log and engine match the format. After a first startup, both are
+   * required to exist from then on.
    */
   public void seal() {
     try {
@@ -283,9 +281,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Begins a recovery: makes this directory the owner of its log, as {@link #seal} does.
+   * Begins a recovery by recording this directory as the Raft log's owner, as {@link #seal} does.
    *
-   * @throws StartException if the log may be that of another directory
+   * @throws StartException if the log may belong to another directory
    */
   public void beginRecovery() throws IOException {
     logDirectory.checkRecoverable();
@@ -293,11 +291,11 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Marks the member as damaged, durably, unless it has a mark that is at least as grave. One
-   * thread at a time; blocks.
+   * Durably marks the member as corrupt, unless its existing marker is at least as severe. Calls
+   * must not overlap. Blocks.
    *
-   * @return false if there is no member to mark: the directory is closed, or its first start has
-   *     not completed
+   * @return false if there is no member to mark, because the directory is closed or its first
+   *     startup has not completed
    */
   public boolean mark(Damage damage, long nowUnixMs) throws IOException {
     Path file = DataFile.FORMAT.in(root);
@@ -313,14 +311,14 @@ public final class DataDirectory implements AutoCloseable {
     try {
       marked.write(file, syncs);
     } catch (IOException noSpace) {
-      syncs.overwrite(file, marked.bytes()); // a torn FORMAT keeps the member from voting, too
+      syncs.overwrite(file, marked.bytes()); // a torn FORMAT also keeps the member from voting
     }
     format = marked;
     completeFormatFiles();
     return true;
   }
 
-  /** Removes the mark of damage, if there is one. Blocks. */
+  /** Removes the corruption marker, if there is one. Blocks. */
   public void clearMark() throws IOException {
     if (format.mark() != null) {
       FormatFile sound = format.withMark(null);
@@ -330,24 +328,27 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Where a dispute about the store is kept. */
+  /** Returns the file that records a state hash mismatch. */
   public DisputeFile dispute() {
     return new DisputeFile(root, syncs);
   }
 
-  /** What repairs have left in this directory. */
+  /** Returns the records that repairs have left in this directory. */
   public RepairRecords repairs() {
     return new RepairRecords(this, syncs);
   }
 
-  /** Replaces one of the files that name a cluster. One thread at a time; blocks. */
+  /** Replaces one of the files that list a cluster's peer URLs. Calls must not overlap. Blocks. */
   public void record(KnownClusterFile file, List<String> peerUrls) throws IOException {
     KnownCluster.Builder cluster =
         KnownCluster.newBuilder().setClusterId(format.identity().clusterId());
     file.write(root, cluster.addAllPeerUrls(peerUrls).build(), syncs);
   }
 
-  /** One of the two files is enough for this start, which must also succeed on a full disk. */
+  /**
+   * Writes whichever FORMAT file is missing, and updates the copy. Failures are only logged,
+   * because one file is enough and startup must succeed on a full disk.
+   */
   private void completeFormatFiles() {
     try {
       if (!Files.exists(DataFile.FORMAT.in(root))) {
@@ -368,7 +369,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Logs a warning, as etcd does, when other users may enter the directory. */
+  /** Logs a warning, as etcd does, if other users can access the directory. */
   public void warnIfShared() {
     try {
       Optional<String> mode = FileModes.sharedMode(root);
@@ -397,7 +398,10 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Creates the directory if it is absent; refuses a wrong one before anything is written. */
+  /**
+   * Creates the directory if it is missing, and rejects an unsuitable one before anything is
+   * written.
+   */
   static void createOrCheck(Path root) throws IOException {
     if (Files.exists(root) && !Files.isDirectory(root)) {
       throw new NotDirectoryException(root.toString());
@@ -410,8 +414,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * In a directory that others can write to, another user could redirect or read the data of a new
-   * member through an entry with one of our names. Root and the directory's owner could anyway.
+   * If others can write to the directory, another user could redirect or read a new member's data
+   * by creating an entry with one of our names. Root and the directory's owner are exempt, since
+   * they have access anyway.
    */
   private static void checkNothingPlanted(Path root) throws IOException {
     if (!FileModes.isWritableByOthers(root)) {
@@ -449,7 +454,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Begins a first start, or repeats one that was killed. Returns the directory of the log. */
+  /** Begins a first startup, or retries one that was killed. Returns the Raft log's directory. */
   private Path createMember() throws IOException {
     checkNoRestore(root);
     logDirectory.checkCreatable();
@@ -459,7 +464,8 @@ public final class DataDirectory implements AutoCloseable {
           "data-dir: {}: the data of member {} has been removed; starting as a new member",
           root,
           Long.toHexString(former.identity().memberId()));
-      // It must be gone before the new folder has data, which it would seem to describe.
+      // Delete the stale copy before the new folder has any data, or it would appear to describe
+      // that data.
       Files.delete(DataFile.FORMAT_COPY.in(root));
       syncs.directory(root);
     }
@@ -479,9 +485,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Syncs the ancestors of a directory. This start or a command just before it may have created
-   * them, and a power failure would then remove the directory with all its data. Skips those on
-   * another file system, and those that this user cannot read or write.
+   * Syncs a directory's ancestors. This startup or a command just before it may have created them,
+   * in which case a power failure could remove the directory and all its data. Skips ancestors that
+   * are on another file system, or that this user cannot read or write.
    */
   static void syncParents(Path directory) throws IOException {
     Path real = directory.toRealPath();
@@ -510,7 +516,7 @@ public final class DataDirectory implements AutoCloseable {
     return String.valueOf(e.getMessage());
   }
 
-  /** Returns a text also for exceptions that have none, since their class is the reason. */
+  /** Returns the reason, falling back to the exception's type if it has none. */
   private static String reason(FileSystemException fault) {
     @Nullable String why = fault.getReason();
     if (why != null) {
@@ -529,7 +535,7 @@ public final class DataDirectory implements AutoCloseable {
     return refuse(root, reason(cause));
   }
 
-  /** Returns the refusal of a member that has lost a part. */
+  /** Returns the error for a member that has lost some of its files. */
   static StartException incomplete(Path root, String missing) {
     return refuse(
         root,

@@ -3,61 +3,63 @@ package io.mooring.member.datadir;
 import java.nio.file.Path;
 
 /**
- * Every entry of a data directory. The names are stored, so they never change. The log and the
- * engines name the files inside their own directories. While {@link Syncs#replace} writes a file,
- * it has the suffix {@code .tmp}.
+ * All entries in a data directory. The names are persisted, so they must never change. The Raft log
+ * and the engines name the files inside their own directories. A file has the suffix {@code .tmp}
+ * while {@link Syncs#replace} is writing it.
  */
 public enum DataFile {
 
-  /** Held by the process that uses the directory, see {@link DirectoryLock}. */
+  /** Locked by the process that is using the directory; see {@link DirectoryLock}. */
   LOCK("LOCK"),
 
-  /** A copy of {@link #FORMAT}, see {@link MemberFolder}. */
+  /** A copy of {@link #FORMAT}; see {@link MemberFolder}. */
   FORMAT_COPY("FORMAT"),
 
-  /** Exists until a clean stop; tells a start whether to verify a large store. */
+  /** Exists until a clean shutdown. Startup uses it to decide whether to verify a large store. */
   RUNNING("RUNNING"),
 
-  /** Asks the next start to verify the store. It is empty, so that a full disk can take it. */
+  /**
+   * Tells the next startup to verify the store. Empty, so that it can be created on a full disk.
+   */
   VERIFY("VERIFY"),
 
-  /** The directory for the certificates of auto-tls and peer-auto-tls. */
+  /** The directory for the auto-tls and peer-auto-tls certificates. */
   FIXTURES("fixtures"),
 
-  /** The directory in which a restore prepares the member, if the data directory exists already. */
+  /** The staging directory for a restore into an existing data directory. */
   RESTORING(".restoring"),
 
-  /** The directory with all that follows, see {@link MemberFolder}. */
+  /** The directory that contains all the following entries; see {@link MemberFolder}. */
   MEMBER("member"),
 
-  /** Engine, versions, owner and the mark of damage, see {@link FormatFile}. */
+  /** The engine, format versions, owner and corruption marker; see {@link FormatFile}. */
   FORMAT("member/FORMAT"),
 
-  /** Distinguishes a first start that was killed from a member that has lost its FORMAT. */
+  /** Distinguishes a first startup that was killed from a member that has lost its FORMAT. */
   FIRST_START("member/FIRST-START"),
 
-  /** The segments of the log, or a link to wal-dir, see {@link LogDirectory}. */
+  /** The Raft log segments, or a link to wal-dir; see {@link LogDirectory}. */
   LOG("member/log"),
 
-  /** The former directory of the log, while it moves to wal-dir. */
+  /** The Raft log's previous directory, while the log is being moved to wal-dir. */
   MOVED_LOG("member/log.moved"),
 
-  /** One generation of one engine, with its number, see {@link EngineGenerations}. */
+  /** The prefix of a numbered engine generation; see {@link EngineGenerations}. */
   ENGINE("member/engine-"),
 
   /** Names the live generation. */
   CURRENT("member/CURRENT"),
 
-  /** Names the generation that is about to become the live one, and on what condition. */
+  /** Names the generation that is about to become live, and the condition that commits it. */
   INSTALL("member/INSTALL"),
 
-  /** Where older releases store a snapshot that arrives; a start deletes it. */
+  /** Where older releases stored an incoming snapshot. Deleted at startup. */
   INCOMING("member/incoming"),
 
-  /** The index of a received store, until a comparison has confirmed it. */
+  /** The index of a store received from a peer, until a state hash comparison confirms it. */
   INHERITED("member/INHERITED"),
 
-  /** The ids of this directory and of those of other members, see {@link DirectoryFile}. */
+  /** The IDs of this data directory and those of its peers; see {@link DirectoryFile}. */
   DIRECTORIES("member/DIRECTORIES"),
 
   /** See {@link KnownClusterFile#MET}. */
@@ -69,25 +71,25 @@ public enum DataFile {
   /** See {@link KnownClusterFile#PEERS}. */
   PEERS("member/PEERS"),
 
-  /** The voters that have shown another state, until a majority has decided. */
+  /** The voters whose state hash differs, until a majority resolves the mismatch. */
   DISPUTED("member/DISPUTED"),
 
-  /** The time of the last damage that was repaired, see {@link RepairRecords}. */
+  /** The time of the last repaired corruption; see {@link RepairRecords}. */
   REPAIRED("member/REPAIRED"),
 
-  /** A damaged store, with the time of its mark, until its repair is complete. */
+  /** A corrupt store, suffixed with its marker's time. Kept until the repair is complete. */
   DAMAGED("member/damaged-"),
 
-  /** An outvoted store, with the time of its mark, until an operator deletes it. */
+  /** A diverged store, suffixed with its marker's time. Kept until an operator deletes it. */
   OUTVOTED("member/outvoted-"),
 
-  /** One of these two, while it is being set aside. */
+  /** A corrupt or diverged store while it is being set aside. */
   KEEPING("member/keeping.tmp"),
 
-  /** The service that each DNS label stands for; only with listen-dns. */
+  /** The service that owns each DNS label. Only with listen-dns. */
   DNS_LABELS("member/dns-labels"),
 
-  /** Past revisions, by which history is compacted; only with a retention time. */
+  /** Revision samples for time-based compaction. Only with a retention period. */
   REVISIONS("member/revisions");
 
   private final String path;
@@ -96,20 +98,20 @@ public enum DataFile {
     this.path = path;
   }
 
-  /** Returns its place in a data directory. */
+  /** Returns this entry's path in the given data directory. */
   public Path in(Path root) {
     return root.resolve(path);
   }
 
   /**
-   * Returns its path from the data directory, with slashes. One that ends with a hyphen is a
-   * prefix.
+   * Returns the slash-separated path relative to the data directory. A path that ends with a hyphen
+   * is a prefix.
    */
   public String path() {
     return path;
   }
 
-  /** Returns the last part of its {@link #path}. */
+  /** Returns the last component of {@link #path}. */
   public String fileName() {
     return path.substring(path.lastIndexOf('/') + 1);
   }

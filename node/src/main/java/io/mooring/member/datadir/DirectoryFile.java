@@ -17,25 +17,25 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file DIRECTORIES, by which members recognize one that has lost its data, see {@link
- * io.mooring.peer.DirectoryGuard}, and by which a start recognizes a copy and a forgotten flag.
- * Releases that do not know it leave it alone, and those that know fewer lines skip the others.
+ * The DIRECTORIES file. Members use it to detect a peer that has lost its data (see {@link
+ * io.mooring.peer.DirectoryGuard}), and startup uses it to detect a copied directory or a leftover
+ * flag. Older releases ignore the file, or skip the lines that they don't know.
  *
  * <pre>
- *   own=5be1f0c2a7d94e11                         the random id of this data directory
- *   joining=true                                 only while that holds
- *   name=a                                       of the previous start, URL-encoded
- *   peer-url=http%3A%2F%2F10.0.0.1%3A2380        one line for each that it has advertised
+ *   own=5be1f0c2a7d94e11                         this data directory's random ID
+ *   joining=true                                 present only while true
+ *   name=a                                       at the previous startup, URL-encoded
+ *   peer-url=http%3A%2F%2F10.0.0.1%3A2380        one line for each URL that it advertised
  *   force-new-cluster=false                      whether it had that flag
- *   refused-as-copy=true                         only if it has ended that way
+ *   refused-as-copy=true                         present only if it was rejected as a copy
  *   member-8e9e05c52164694d=5be1f0c2a7d94e11     the directory of each member that has served
  *   checksum=1c291ca3                            CRC-32C of the lines above
  * </pre>
  *
- * @param joining whether the member has joined by itself, and has never asked to vote. It has then
- *     promised nothing, and may begin anew if the leader drops it
- * @param location of the previous start or of the restore; null if that has recorded none
- * @param refusedAsCopy whether another member has refused that start in favour of the original
+ * @param joining whether the member joined automatically and has never requested promotion. It has
+ *     then promised nothing, and may start over if the leader removes it
+ * @param location the name and peer URLs at the previous startup or restore; null if not recorded
+ * @param refusedAsCopy whether a peer rejected that startup in favor of the original
  */
 public record DirectoryFile(
     DirectoryIds ids,
@@ -53,41 +53,41 @@ public record DirectoryFile(
   private static final String MEMBER = "member-";
   private static final String CHECKSUM = "checksum";
 
-  /** Creates the file of a directory that has recorded no start. */
+  /** Creates the file for a directory with no recorded startup. */
   public DirectoryFile(DirectoryIds ids, boolean joining) {
     this(ids, joining, null, PreviousStart.UNKNOWN, false);
   }
 
-  /** Returns this file with other ids. */
+  /** Returns a copy with different IDs. */
   public DirectoryFile withIds(DirectoryIds changed) {
     return new DirectoryFile(changed, joining, location, previousStart, refusedAsCopy);
   }
 
-  /** Returns this file for a member that may vote. */
+  /** Returns a copy for a member that may now vote. */
   public DirectoryFile joined() {
     return new DirectoryFile(ids, false, location, previousStart, refusedAsCopy);
   }
 
-  /** Returns this file after a start that has passed its checks, or after a restore. */
+  /** Returns a copy that records a restore, or a startup that has passed its checks. */
   public DirectoryFile startedAt(Location now, PreviousStart start) {
     return new DirectoryFile(ids, joining, now, start, false);
   }
 
-  /** Returns this file after another member has refused the directory as a copy. */
+  /** Returns this file updated to record that a peer rejected the directory as a copy. */
   public DirectoryFile refused() {
     return new DirectoryFile(ids, joining, location, previousStart, true);
   }
 
-  /** Returns the file of a directory that has no id yet. */
+  /** Returns the file for a new directory, with a random ID. */
   static DirectoryFile random() {
     return new DirectoryFile(
         DirectoryIds.newBuilder().setOwn(new SecureRandom().nextLong() | 1).build(), false);
   }
 
   /**
-   * Reads the file of a data directory; null if it has none.
+   * Reads a data directory's file, or returns null if there is none.
    *
-   * @throws io.mooring.base.StartException if it is damaged
+   * @throws io.mooring.base.StartException if it is corrupt
    */
   static @Nullable DirectoryFile read(Path root) throws IOException {
     if (!Files.exists(DataFile.DIRECTORIES.in(root))) {

@@ -15,12 +15,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps other processes, and other members of this one, out of a directory. Any thread. */
+/** Locks a directory against other processes and other members in this process. Thread-safe. */
 final class DirectoryLock implements Closeable {
 
   /**
-   * The files that this process has locked. It must not even try one of them again: POSIX releases
-   * the lock of a process when it closes any of its descriptors of the file.
+   * The files that this process has locked. It must not even try to lock one again, because POSIX
+   * releases a process's lock when it closes any descriptor for the file.
    */
   private static final Map<Path, Object> HELD = new ConcurrentHashMap<>();
 
@@ -35,7 +35,7 @@ final class DirectoryLock implements Closeable {
   }
 
   /**
-   * Locks a data directory that exists.
+   * Locks an existing data directory.
    *
    * @throws StartException if it is in use
    */
@@ -44,9 +44,9 @@ final class DirectoryLock implements Closeable {
   }
 
   /**
-   * Locks a directory that exists, by a file of some name in it.
+   * Locks an existing directory, using the named lock file inside it.
    *
-   * @param refusal makes the exception for a directory that is in use
+   * @param refusal creates the exception to throw if the directory is in use
    */
   static DirectoryLock take(Path directory, String name, Function<String, StartException> refusal)
       throws IOException {
@@ -54,9 +54,9 @@ final class DirectoryLock implements Closeable {
   }
 
   /**
-   * Keeps writers out of a directory, without writing to it.
+   * Takes a shared lock, which keeps writers out without writing to the directory.
    *
-   * @return null if it has no such file, and so no process that holds it
+   * @return null if there is no lock file, in which case no process holds the lock
    */
   static @Nullable DirectoryLock share(
       Path directory, String name, Function<String, StartException> refusal) throws IOException {
@@ -96,7 +96,7 @@ final class DirectoryLock implements Closeable {
         return channel;
       }
     } catch (OverlappingFileLockException e) {
-      // A member in another class loader has the lock, which is much like another process.
+      // A member in another class loader holds the lock. Treat it like another process.
     }
     channel.close();
     return null;

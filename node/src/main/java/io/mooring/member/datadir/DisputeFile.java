@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The file DISPUTED, which exists while the member has a {@link Dispute}. Releases that do not know
- * it leave it alone. All methods block.
+ * The DISPUTED file, which exists while the member has an unresolved state hash mismatch ({@link
+ * Dispute}). Older releases ignore it. All methods block.
  *
  * <pre>
  *   index=2048
- *   member-8e9e05c52164694d=verified      one line for each dissenter; or unverified
+ *   member-8e9e05c52164694d=verified      or unverified; one line per disagreeing member
  * </pre>
  */
 public final class DisputeFile {
@@ -30,7 +30,7 @@ public final class DisputeFile {
     this.syncs = syncs;
   }
 
-  /** Reads the dispute, and skips the lines that it does not know. */
+  /** Reads the mismatch, skipping unknown lines. */
   public Dispute read() {
     Path file = DataFile.DISPUTED.in(root);
     if (!Files.exists(file)) {
@@ -53,7 +53,10 @@ public final class DisputeFile {
     return new Dispute(index, dissenters);
   }
 
-  /** Replaces the file atomically, or deletes it if the dispute has ended. One thread at a time. */
+  /**
+   * Replaces the file atomically, or deletes it if the mismatch is resolved. Calls must not
+   * overlap.
+   */
   public void write(Dispute dispute) throws IOException {
     if (!dispute.isOpen()) {
       if (Files.deleteIfExists(DataFile.DISPUTED.in(root))) {

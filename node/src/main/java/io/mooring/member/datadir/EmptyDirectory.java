@@ -9,10 +9,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A data directory whose member still looks for its cluster, locked while this object is open. It
- * holds its id, from which that of the member follows. The id outlasts a restart, since the others
- * may have made a place for it already. So does the cluster that the member has met. All methods
- * block.
+ * The data directory of a member that is still looking for its cluster, locked while this object is
+ * open. It stores the directory ID, from which the member ID is derived. The ID survives a restart,
+ * because the cluster may already have added the member. Any cluster that the member has seen is
+ * persisted too. All methods block.
  */
 public final class EmptyDirectory implements AutoCloseable {
 
@@ -32,7 +32,8 @@ public final class EmptyDirectory implements AutoCloseable {
     log.checkCreatable();
     Path member = DataFile.MEMBER.in(root);
     if (Files.exists(DataFile.FIRST_START.in(root))) {
-      // A first start that was killed has not connected, and this one may get other ids.
+      // A first startup that was killed never connected to a peer, and this one may get different
+      // IDs.
       try (log) {
         log.discard();
       }
@@ -51,7 +52,7 @@ public final class EmptyDirectory implements AutoCloseable {
   }
 
   /**
-   * Locks a directory in which no first start has completed, and creates it if it is absent.
+   * Locks a directory whose first startup has not completed, creating it if necessary.
    *
    * @throws io.mooring.base.StartException names the path and the remedy
    */
@@ -71,12 +72,12 @@ public final class EmptyDirectory implements AutoCloseable {
     }
   }
 
-  /** The random id of the directory. */
+  /** Returns the directory's random ID. */
   public long id() {
     return file.ids().getOwn();
   }
 
-  /** Gives the directory another id. */
+  /** Assigns the directory a new ID. */
   public void renew() {
     store(DirectoryFile.random());
   }
@@ -91,7 +92,7 @@ public final class EmptyDirectory implements AutoCloseable {
     return KnownClusterFile.MET.read(root);
   }
 
-  /** Replaces the cluster that the member has met. One thread at a time. */
+  /** Records the cluster that the member has seen, replacing any other. Calls must not overlap. */
   public void storeMetCluster(KnownCluster met) throws IOException {
     KnownClusterFile.MET.write(root, met, syncs);
   }

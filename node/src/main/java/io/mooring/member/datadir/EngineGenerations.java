@@ -18,26 +18,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The engine directories of one member. A snapshot from another member, or the store converted to
- * another engine, is loaded into a new one, which replaces the live one when it is complete. Two
- * small files make this safe against crashes:
+ * A member's engine directories. A Raft snapshot, or a conversion to another engine, is loaded into
+ * a new directory, which replaces the live one when it is complete. Two small files make this
+ * crash-safe:
  *
  * <pre>
- *   CURRENT   "engine-1"                  the live one
- *   INSTALL   "engine-2 index=7 term=3"   a snapshot, complete and durable; it is committed when
- *                                         the log begins after that entry
- *             "engine-2 engine=rocksdb"   a conversion or a copy, complete and durable; it is
- *                                         committed when FORMAT names that engine
+ *   CURRENT   "engine-1"                  the live generation
+ *   INSTALL   "engine-2 index=7 term=3"   a complete, durable snapshot; committed once the
+ *                                         Raft log starts after that entry
+ *             "engine-2 engine=rocksdb"   a complete, durable conversion or copy; committed
+ *                                         once FORMAT names that engine
  *
- *   on disk                               a start goes on with
- *   engine-2, half loaded                 engine-1, and removes engine-2
+ *   state on disk                         startup continues with
+ *   engine-2 is partly loaded             engine-1, and removes engine-2
  *   INSTALL names engine-2                engine-1, and removes INSTALL and engine-2
- *   it is committed                       engine-2: CURRENT is written, the others are removed
+ *   INSTALL is committed                  engine-2: writes CURRENT, and removes the others
  *   CURRENT names engine-2                engine-2
  * </pre>
  *
- * <p>A third file, INHERITED, has the index of the last snapshot until a comparison has confirmed
- * it. Until then this member's hash only repeats that of the sender.
+ * <p>A third file, INHERITED, contains the last snapshot's index until a state hash comparison
+ * confirms it. Until then, this member's hash merely repeats the sender's.
  */
 public final class EngineGenerations implements EngineDirectories {
 
@@ -52,18 +52,18 @@ public final class EngineGenerations implements EngineDirectories {
   private final Syncs syncs;
   private final DirectorySync sync;
 
-  /** What INHERITED says; 0 without that file. */
+  /** The index in INHERITED, or 0 if the file doesn't exist. */
   private volatile long inheritedIndex;
 
-  /** Makes creations and renames in a directory durable. */
+  /** Makes file creations and renames in a directory durable. */
   interface DirectorySync {
     void run(Path directory) throws IOException;
   }
 
   /**
-   * An engine that is complete.
+   * A complete generation that INSTALL names.
    *
-   * @param condition under which it is committed, as INSTALL has it
+   * @param condition the condition that commits it, as written in INSTALL
    */
   private record Announced(String name, String condition) {}
 
@@ -75,7 +75,7 @@ public final class EngineGenerations implements EngineDirectories {
     this(root, syncs, syncs::directory);
   }
 
-  /** For tests that watch the syncs. */
+  /** For tests that observe the syncs. */
   public EngineGenerations(Path root, DirectorySync sync) {
     this(root, Syncs.ON, sync);
   }
@@ -94,23 +94,23 @@ public final class EngineGenerations implements EngineDirectories {
   }
 
   /**
-   * Makes the names of the live engine's files durable. An engine syncs what is in its files, but
-   * LMDB never syncs the directory in which it has created them.
+   * Syncs the live engine's directory entries. An engine syncs its files' contents, but LMDB never
+   * syncs the directory in which it created them.
    */
   void syncLive() throws IOException {
     sync.run(live());
   }
 
-  /** Returns the size of the live engine's files. To be called before the engine is open. */
+  /** Returns the total size of the live engine's files. Call before opening the engine. */
   public long liveBytes() throws IOException {
     try {
       return FileOps.list(live()).stream().mapToLong(file -> file.toFile().length()).sum();
     } catch (NoSuchFileException missing) {
-      return 0; // opening the engine reports it
+      return 0; // opening the engine will report it
     }
   }
 
-  /** Returns the name of the live engine. */
+  /** Returns the name of the live generation. */
   public String current() throws IOException {
     String name = Files.readString(DataFile.CURRENT.in(root)).strip();
     if (!NAME.matcher(name).matches()) {
@@ -120,10 +120,11 @@ public final class EngineGenerations implements EngineDirectories {
   }
 
   /**
-   * Completes or undoes an installation that a crash has interrupted, and removes all other
-   * engines. Called at start.
+   * Completes or rolls back an installation that was interrupted by a crash, and removes all other
+   * generations. Called at startup.
    *
-   * @param logBeginning the entry after which the log begins, if a snapshot has replaced the log
+   * @param logBeginning the entry after which the Raft log starts, if a snapshot has replaced the
+   *     log
    */
   public void settle(EntryId logBeginning) throws IOException {
     inheritedIndex = readInherited();
@@ -144,7 +145,7 @@ public final class EngineGenerations implements EngineDirectories {
         sync.run(member);
       }
     }
-    remove(DataFile.INCOMING.in(root)); // older versions stored a snapshot there
+    remove(DataFile.INCOMING.in(root)); // older releases stored snapshots there
     for (String name : names()) {
       if (!name.equals(current())) {
         LOG.info("removing {}, which is not in use", name);
@@ -153,7 +154,9 @@ public final class EngineGenerations implements EngineDirectories {
     }
   }
 
-  /** Returns the engine that would be live after {@link #settle}, and changes nothing. */
+  /**
+   * Returns the generation that would be live after {@link #settle}, without modifying anything.
+   */
   public Path liveOnceSettled(EntryId logBeginning) throws IOException {
     Announced announced = announced();
     return announced != null && isCommitted(announced, logBeginning)
@@ -188,7 +191,7 @@ public final class EngineGenerations implements EngineDirectories {
   @Override
   public Path prepareNext() throws IOException {
     long newest = names().stream().mapToLong(EngineGenerations::number).max().orElse(0);
-    // The directory of a damaged store may be missing.
+    // Also consider CURRENT, because a corrupt store's directory may be missing.
     Path next =
         member.resolve(DataFile.ENGINE.fileName() + (Math.max(newest, number(current())) + 1));
     Files.createDirectory(next, FileModes.privateDirectory());
@@ -203,12 +206,12 @@ public final class EngineGenerations implements EngineDirectories {
     announceNext(logBeginsAfter(last));
   }
 
-  /** Whether the store has come from another member, and is not confirmed yet. Never blocks. */
+  /** Whether the store came from another member and has not yet been confirmed. Never blocks. */
   public boolean isInherited() {
     return inheritedIndex != 0;
   }
 
-  /** Records that a comparison has confirmed the state at an index. On the transfer loop. */
+  /** Records that a state hash comparison confirmed an index. Called on the transfer thread. */
   public void confirm(long index) throws IOException {
     if (isInherited() && index >= inheritedIndex) {
       inheritedIndex = 0;
@@ -216,7 +219,7 @@ public final class EngineGenerations implements EngineDirectories {
     }
   }
 
-  /** A file that has lost its number still counts, until the next comparison. */
+  /** A file with an unreadable index still counts as inherited until the next comparison. */
   private long readInherited() throws IOException {
     Path file = DataFile.INHERITED.in(root);
     if (!Files.exists(file)) {
@@ -226,12 +229,12 @@ public final class EngineGenerations implements EngineDirectories {
     return text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 1;
   }
 
-  /** Durably records that the next engine holds the whole live store, converted to an engine. */
+  /** Durably records that the next generation is a complete conversion to the given engine. */
   void announceConversion(String engine) throws IOException {
     announceNext(formatNames(engine));
   }
 
-  /** A copy is a conversion to the engine that FORMAT names already. */
+  /** A copy is a conversion to the engine that FORMAT already names. */
   @Override
   public void announceCopy() throws IOException {
     FormatFile format = FormatFile.readIfValid(root, DataFile.FORMAT.path());

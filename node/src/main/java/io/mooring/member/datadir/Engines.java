@@ -15,7 +15,9 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The storage engines of this process by name: those on the class path, and plug-ins. */
+/**
+ * The storage engines available to this process, by name: those on the class path, and plug-ins.
+ */
 public final class Engines {
 
   private static volatile List<EngineProvider> plugins = List.of();
@@ -51,11 +53,11 @@ public final class Engines {
   }
 
   /**
-   * Makes {@link #find} include engines from another class loader. This is for the program that
-   * owns the process; another application has its engines on its class path.
+   * Makes {@link #find} include engines from another class loader. Only for the server or tool that
+   * owns the process; an embedding application puts its engines on the class path.
    *
    * @return all engines
-   * @throws StartException if a name is taken; nothing is added then
+   * @throws StartException if a name is already taken, in which case nothing is added
    */
   public static Engines plugIn(List<EngineProvider> providers) {
     Engines all = new Engines(providers);
@@ -63,12 +65,12 @@ public final class Engines {
     return all;
   }
 
-  /** The names of the engines, in alphabetical order. */
+  /** Returns the engine names in alphabetical order. */
   public Set<String> names() {
     return Collections.unmodifiableSet(byName.keySet());
   }
 
-  /** Returns the engine with a name. */
+  /** Returns the engine with the given name. */
   public EngineProvider provider(String name) {
     EngineProvider provider = byName.get(name);
     if (provider == null) {
@@ -81,16 +83,16 @@ public final class Engines {
   }
 
   /**
-   * Returns the engine of a start: the one that is set, or else the one that wrote the data
-   * directory. Changes no file.
+   * Returns the engine to start with: the configured one, or else the one that wrote the data
+   * directory. Modifies no files.
    *
-   * @throws ConfigException for an option that the engine does not have, or a bad value
+   * @throws ConfigException if an engine option is unknown or has an invalid value
    */
   public ConfiguredEngine configure(NodeConfig config) {
     return configure(MemberFolder.engine(config), config);
   }
 
-  /** Returns an engine with the options of a member; see {@link #configure(NodeConfig)}. */
+  /** Returns the named engine with a member's options; see {@link #configure(NodeConfig)}. */
   public ConfiguredEngine configure(String name, NodeConfig config) {
     EngineProvider provider = provider(name);
     Map<String, String> options = config.disk().engineOptions().valuesFor(provider, byName);
@@ -98,8 +100,8 @@ public final class Engines {
   }
 
   /**
-   * Returns the engine that reads a store for its conversion. It gets only the options with its
-   * name before a dot: the others are meant for the engine of the start.
+   * Returns the source engine for a conversion. It gets only the options that are prefixed with its
+   * name and a dot, because the others are meant for the target engine.
    *
    * @throws StartException if it is not installed
    */
@@ -116,7 +118,7 @@ public final class Engines {
     return new ConfiguredEngine(provider, options, config.disk().syncs());
   }
 
-  /** Returns the jar or directory from which a class comes; failing that, its name. */
+  /** Returns the jar or directory that a class was loaded from, or else the class name. */
   public static String origin(Class<?> type) {
     CodeSource source = type.getProtectionDomain().getCodeSource();
     if (source == null || source.getLocation() == null) {
@@ -130,7 +132,7 @@ public final class Engines {
     }
   }
 
-  /** Returns one line about a failure of an engine's code, in terms of what an operator can do. */
+  /** Describes a failure in an engine's code in one line, in terms that an operator can act on. */
   public static String describe(Throwable failure) {
     Throwable root = failure;
     for (int depth = 0; root.getCause() != null && depth < 16; depth++) {
@@ -143,7 +145,7 @@ public final class Engines {
     return line.replaceAll("\\p{Cc}+", " ");
   }
 
-  /** Returns the engine that has written a store, whether or not the settings name another one. */
+  /** Returns the engine that wrote a store, even if a different one is configured. */
   public ConfiguredEngine configureStored(String name, NodeConfig config) {
     return MemberFolder.engine(config).equals(name)
         ? configure(config)

@@ -9,25 +9,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file FORMAT, which says which engine and which member a data directory belongs to. It is text
- * with one {@code key=value} on each line:
+ * The FORMAT file, which identifies the engine and the member that a data directory belongs to. It
+ * is a text file with one {@code key=value} per line:
  *
  * <pre>
  *   product=mooring
- *   format=1              version of the directory's layout and of the log
+ *   format=1              version of the directory layout and the Raft log
  *   engine=lmdb
- *   engine-format=1       version of what the engine writes
+ *   engine-format=1       version of the engine's files
  *   cluster-id=cdf818194e3a8c32
  *   member-id=8e9e05c52164694d
  *   written-by=0.1.0
  * </pre>
  *
- * @param format version of the directory's layout
- * @param engine name of the storage engine
- * @param engineFormat version of the engine's files
- * @param identity cluster and member
- * @param writtenBy release of Mooring that has created the directory, or converted its store
- * @param mark null unless the member is damaged
+ * @param format the version of the directory layout
+ * @param engine the storage engine's name
+ * @param engineFormat the version of the engine's files
+ * @param identity the cluster and member IDs
+ * @param writtenBy the Mooring release that created the directory or converted its store
+ * @param mark null unless the member is marked as corrupt
  */
 public record FormatFile(
     int format,
@@ -37,22 +37,23 @@ public record FormatFile(
     String writtenBy,
     @Nullable DamageMark mark) {
 
-  /** Version of the layout that this release writes. */
+  /** The layout version that this release writes. */
   static final int FORMAT = 1;
 
   /**
-   * That layout with a {@link DamageMark}. A release that would ignore the mark refuses the number.
+   * The same layout with a {@link DamageMark}. Releases that would ignore the marker reject this
+   * version.
    */
   private static final int MARKED_FORMAT = 2;
 
   private static final int MAX_BYTES = 4096;
 
-  /** Returns the format of a new directory. */
+  /** Returns the format for a new directory. */
   public static FormatFile of(String engine, int engineFormat, Identity identity) {
     return new FormatFile(FORMAT, engine, engineFormat, identity, Version.MOORING, null);
   }
 
-  /** Returns this file with another mark, or without one. */
+  /** Returns a copy with a different corruption marker, or with none. */
   FormatFile withMark(@Nullable DamageMark changed) {
     return new FormatFile(
         changed == null ? FORMAT : MARKED_FORMAT,
@@ -63,16 +64,12 @@ public record FormatFile(
         changed);
   }
 
-  /** Whether this release does not know the layout. */
+  /** Whether the layout is newer than this release supports. */
   boolean isNewer() {
     return format > FORMAT && mark == null;
   }
 
-  /**
-   * Reads a file that may also be missing, damaged or of another program.
-   *
-   * @return null in those cases
-   */
+  /** Reads a file, or returns null if it is missing, corrupt or belongs to another program. */
   static @Nullable FormatFile readIfValid(Path root, String name) {
     try {
       return Files.isRegularFile(root.resolve(name)) ? read(root, name) : null;
@@ -84,14 +81,14 @@ public record FormatFile(
   /**
    * Reads {@link DataFile#FORMAT} or {@link DataFile#FORMAT_COPY}.
    *
-   * @throws StartException names the damage
+   * @throws StartException if the file is invalid; describes the problem
    */
   static FormatFile read(Path root, String name) throws IOException {
     Path file = root.resolve(name);
     if (Files.size(file) > MAX_BYTES) {
       throw DataDirectory.refuse(root, name + " is not a Mooring file");
     }
-    // Earlier releases wrote numbers in the digits of their locale, all of which parseInt reads.
+    // Earlier releases wrote numbers with their locale's digits, all of which parseInt accepts.
     Map<String, String> values = StateFile.read(file).values();
     if (!"mooring".equals(values.get("product"))) {
       throw DataDirectory.refuse(root, name + " is not a Mooring file");
@@ -112,7 +109,7 @@ public record FormatFile(
     }
   }
 
-  /** Refuses a directory of another engine or a newer format. */
+  /** Rejects a directory that has a different engine or a newer format. */
   public void checkReadableBy(FormatFile wanted, Path root) {
     if (isNewer()) {
       throw DataDirectory.refuse(
@@ -121,7 +118,7 @@ public record FormatFile(
                   + " %s")
               .formatted(format, writtenBy, wanted.writtenBy, wanted.format));
     }
-    if (!engine.equals(wanted.engine)) { // another process has converted it since FORMAT was read
+    if (!engine.equals(wanted.engine)) { // another process converted it after FORMAT was read
       throw DataDirectory.refuse(
           root,
           "written by engine %s, but this process is configured for %s; try again"

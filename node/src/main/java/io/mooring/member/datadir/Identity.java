@@ -1,7 +1,7 @@
 package io.mooring.member.datadir;
 
 /**
- * The ids of a member and of its cluster, to which a data directory belongs for ever.
+ * The member and cluster IDs to which a data directory permanently belongs.
  *
  * @param clusterId unsigned
  * @param memberId unsigned

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The files that say where the members of a cluster are. The first two keep a second cluster from
- * being founded beside it. Releases that do not know them leave them alone. All methods block.
+ * The files that list the peer URLs of a cluster's members. The first two prevent a second cluster
+ * from being bootstrapped alongside it. Older releases ignore them. All methods block.
  *
  * <pre>
  *   cluster=cdf818194e3a8c32
@@ -18,13 +18,13 @@ import java.util.List;
  */
 public enum KnownClusterFile {
 
-  /** The cluster that a member has met while it had no data, and where its members were. */
+  /** The cluster that this member saw while it had no data, and where its members were. */
   MET(DataFile.MET_CLUSTER),
 
-  /** The members that a recovery of this one has removed. */
+  /** The members that were removed when this one was recovered. */
   FORMER_PEERS(DataFile.FORMER_PEERS),
 
-  /** The other members. A repair cannot read them from the damaged store. */
+  /** The other members, which a repair cannot read from the corrupt store. */
   PEERS(DataFile.PEERS);
 
   private static final String CLUSTER = "cluster";
@@ -37,9 +37,9 @@ public enum KnownClusterFile {
   }
 
   /**
-   * Reads the file of a data directory. Without one, the id of the cluster is 0.
+   * Reads a data directory's file. If there is none, the returned cluster ID is 0.
    *
-   * @throws io.mooring.base.StartException if it cannot be read, or is damaged
+   * @throws io.mooring.base.StartException if the file is unreadable or corrupt
    */
   public KnownCluster read(Path root) {
     if (!Files.exists(root.resolve(file))) {
@@ -63,7 +63,7 @@ public enum KnownClusterFile {
         .build();
   }
 
-  /** Writes the file atomically. It leaves out URLs that reach no member, which may be any text. */
+  /** Writes the file atomically. Omits unusable URLs, which may contain arbitrary text. */
   public void write(Path root, KnownCluster known, Syncs syncs) throws IOException {
     StateFile lines = new StateFile().add(CLUSTER, Long.toHexString(known.getClusterId()));
     PeerAddresses.reachable(known.getPeerUrlsList()).forEach(url -> lines.add(PEER_URL, url));

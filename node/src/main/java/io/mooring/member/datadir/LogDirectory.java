@@ -22,28 +22,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The place of the log: the directory {@code member/log}, or {@code wal-dir}, to which {@code
- * member/log} is then a link. That directory may hold files of others, too.
+ * The Raft log's location: either the {@code member/log} directory, or {@code wal-dir}, in which
+ * case {@code member/log} is a link to it. That directory may also contain unrelated files.
  *
- * <p>As in etcd, the setting says where the log is. But a member must never choose between two
- * logs, since the older one lacks votes and entries that it has confirmed:
+ * <p>As in etcd, the setting determines where the log is. But a member must never choose between
+ * two logs, because the older one is missing votes and entries that the member has acknowledged:
  *
  * <pre>
- *   member/log             wal-dir              a start
- *   has no log             has the log          links it
- *   a directory with it    none, or a copy      moves the log there
- *   a link to it           none                 is refused: a copy of the member may share it
- *   has it                 has another          is refused
+ *   member/log                 wal-dir            startup
+ *   has no log                 has the log        links to wal-dir
+ *   a directory with the log   none, or a copy    moves the log there
+ *   a link to the log          none               fails: a copy of the member may share it
+ *   has the log                has another log    fails
  * </pre>
  *
- * <p>A log outside the data directory has a lock of its own, which this object holds until it is
- * closed, and a {@link LogOwner}. A copy of the data directory that leads to it is refused.
+ * <p>A log outside the data directory has its own lock, which this object holds until it is closed,
+ * and a {@link LogOwner}. A copy of the data directory that links to that log is rejected.
  */
 public final class LogDirectory implements Closeable {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
 
-  /** A file on its way to {@code wal-dir}. The log knows the name as one of its temporary files. */
+  /**
+   * The temporary name of a file being copied to {@code wal-dir}. The log recognizes it as one of
+   * its own temporary files.
+   */
   private static final String COPYING = "first.tmp";
 
   private final Path root;
@@ -52,9 +55,9 @@ public final class LogDirectory implements Closeable {
   private @Nullable DirectoryLock lock;
 
   /**
-   * Describes the log of a data directory.
+   * Describes a data directory's Raft log.
    *
-   * @param walDir the setting; null for wherever {@code member/log} leads
+   * @param walDir the wal-dir setting, or null to use wherever {@code member/log} leads
    */
   LogDirectory(Path root, @Nullable Path walDir) {
     this.root = root;
@@ -63,7 +66,7 @@ public final class LogDirectory implements Closeable {
     this.walDir = entry.equals(absolute) ? null : absolute;
   }
 
-  /** Refuses a {@code wal-dir} that a new member cannot use. */
+  /** Rejects a {@code wal-dir} that a new member cannot use. */
   public static void checkUnused(Path walDir) throws IOException {
     if (Files.exists(walDir) && !Files.isDirectory(walDir)) {
       throw refuse(walDir, "is not a directory");
@@ -76,14 +79,14 @@ public final class LogDirectory implements Closeable {
     }
   }
 
-  /** Refuses a first start that would meet another log. Changes nothing. */
+  /** Rejects a first startup whose {@code wal-dir} contains another log. Modifies nothing. */
   void checkCreatable() throws IOException {
     if (walDir != null && !isLinked(walDir)) {
       checkUnused(walDir);
     }
   }
 
-  /** Prepares the place for a first start, or for the repetition of one that was killed. */
+  /** Prepares the log directory for a first startup, or for a retry of one that was killed. */
   Path create() throws IOException {
     if (walDir == null) {
       createPrivate(entry);
@@ -94,9 +97,9 @@ public final class LogDirectory implements Closeable {
     return entry.toRealPath();
   }
 
-  /** Finds the log of a member that has started before, and brings it to {@code wal-dir}. */
+  /** Locates an existing member's log, and moves or links it to {@code wal-dir}. */
   Path open(Identity owner) throws IOException {
-    refuseIfCopy(entry); // first, since the other refusals advise to move the files of the log
+    refuseIfCopy(entry); // check this first, because the other errors advise moving the log files
     if (walDir != null && !isLinked(walDir) && (holdsLog(walDir) || holdsLog(entry))) {
       checkOwner(walDir, owner);
       moveOrLink(walDir);
@@ -107,11 +110,11 @@ public final class LogDirectory implements Closeable {
     return place();
   }
 
-  /** Finds the log of a member that has started before, keeps writers out, and changes nothing. */
+  /** Locates an existing member's log and locks out writers, without modifying anything. */
   Path openReadOnly(Identity owner) throws IOException {
     refuseIfCopy(entry);
     Path place;
-    if (walDir != null && !holdsLog(entry) && holdsLog(walDir)) { // moved since the last start
+    if (walDir != null && !holdsLog(entry) && holdsLog(walDir)) { // moved since the last startup
       checkOwner(walDir, owner);
       refuseIfCopy(walDir);
       place = walDir.toRealPath();
@@ -133,15 +136,17 @@ public final class LogDirectory implements Closeable {
     if (!Files.exists(entry)) {
       throw missing("member/log");
     }
-    // An empty directory may be a disk that is not mounted. Beside the log's other files, missing
-    // segments are damage, which opening the log reports.
+    // An empty directory may be an unmounted disk. If the log's other files are present, missing
+    // segments are corruption, which opening the log reports.
     if (names(entry).stream()
         .noneMatch(name -> SegmentLog.isFile(name) || SegmentLog.isTemporary(name))) {
       throw missing("every segment of member/log");
     }
   }
 
-  /** Refuses a recovery unless the log is certainly this directory's: it cannot be undone. */
+  /**
+   * Rejects a recovery, which is irreversible, unless the log certainly belongs to this directory.
+   */
   void checkRecoverable() throws IOException {
     LogOwner recorded = isOutside(entry) ? LogOwner.read(entry) : null;
     if (recorded != null && recorded.mayExclude(LogOwner.of(root, entry))) {
@@ -149,7 +154,10 @@ public final class LogDirectory implements Closeable {
     }
   }
 
-  /** Records this data directory as the owner of its log. A start must succeed on a full disk. */
+  /**
+   * Records this data directory as the log's owner. Write failures are only logged, because startup
+   * must succeed on a full disk.
+   */
   void recordOwner(Syncs syncs) throws IOException {
     if (!isOutside(entry)) {
       return;
@@ -168,7 +176,7 @@ public final class LogDirectory implements Closeable {
     }
   }
 
-  /** Whether a directory exists, and a copy of the data directory would not contain it. */
+  /** Whether a directory exists and would not be included in a copy of the data directory. */
   private boolean isOutside(Path place) throws IOException {
     return Files.isDirectory(place)
         && !place.toRealPath().equals(DataFile.LOG.in(root.toRealPath()));
@@ -205,7 +213,7 @@ public final class LogDirectory implements Closeable {
             .formatted(log, recorded.dataDir().path(), log.resolve(SegmentLog.OWNER_FILE)));
   }
 
-  /** Releases the lock of a log outside the data directory. */
+  /** Releases the lock on a log outside the data directory. */
   @Override
   public void close() throws IOException {
     if (lock != null) {
@@ -213,7 +221,7 @@ public final class LogDirectory implements Closeable {
     }
   }
 
-  /** Deletes the log, wherever it is. Files of others stay. */
+  /** Deletes the log, wherever it is, and leaves unrelated files. */
   void discard() throws IOException {
     claimIfOutside();
     for (String name : names(entry)) {
@@ -253,7 +261,9 @@ public final class LogDirectory implements Closeable {
     }
   }
 
-  /** After a crash at any step, the next start finds the whole log and goes on from there. */
+  /**
+   * Crash-safe: after a crash at any step, the next startup finds the complete log and continues.
+   */
   private void moveOrLink(Path place) throws IOException {
     if (place.startsWith(entry)) {
       throw refuse(place, "must not be inside " + entry);
@@ -321,7 +331,7 @@ public final class LogDirectory implements Closeable {
     return entry.resolveSibling(DataFile.MOVED_LOG.fileName());
   }
 
-  /** Removes the former directory of a log that has moved, unless it has files of others. */
+  /** Removes a moved log's previous directory, unless it contains unrelated files. */
   private void removeMoved() throws IOException {
     if (!Files.isDirectory(moved())) {
       return;
@@ -359,7 +369,7 @@ public final class LogDirectory implements Closeable {
   }
 
   private static void createPrivate(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) { // creating fails where a link to a directory stands
+    if (!Files.isDirectory(directory)) { // createDirectories fails on a link to a directory
       Files.createDirectories(directory, FileModes.privateDirectory());
     }
   }

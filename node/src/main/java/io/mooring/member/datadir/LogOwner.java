@@ -13,28 +13,28 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file LOG-OWNER, by which a log outside its data directory knows that directory. A copy of the
- * data directory has the same link and the same ids, so only places tell the two apart. Releases
- * that do not know the file leave it alone.
+ * The LOG-OWNER file, which records the data directory that an external Raft log belongs to. A copy
+ * of the data directory has the same link and IDs, so only their locations tell the two apart.
+ * Older releases ignore the file.
  *
  * <pre>
- *   data-dir=file:///var/lib/mooring/      real paths, as of the last start
- *   data-dir-inode=1835011                 0 on a system without such numbers
- *   data-dir-device=2049                   likewise; earlier releases leave it out
+ *   data-dir=file:///var/lib/mooring/      real paths, as of the last startup
+ *   data-dir-inode=1835011                 0 if the system has no inode numbers
+ *   data-dir-device=2049                   likewise; omitted by earlier releases
  *   log-dir=file:///wal/
  *   log-dir-inode=2
  *   log-dir-device=2065
  *   lock-changed-ns=1767225600000000000    the ctime of LOG-LOCK; 0 or absent if unknown
  * </pre>
  *
- * @param lockChangedNs tells a log that has stayed from one that was restored into its directory:
- *     no member writes to that file, and no tool can restore this time
+ * @param lockChangedNs distinguishes a log that stayed in place from one that was restored into its
+ *     directory: no member writes to the lock file, and no tool can restore a ctime
  */
 record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
 
   private static final long UNKNOWN = 0;
 
-  /** The real path of a directory, and the numbers that it keeps when it is renamed. */
+  /** A directory's real path, and its inode and device numbers, which survive a rename. */
   record Directory(Path path, long inode, long device) {
 
     private static Directory of(Path path) throws IOException {
@@ -62,14 +62,17 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
     }
   }
 
-  /** Describes two directories as they are now. */
+  /** Describes the two directories' current state. */
   static LogOwner of(Path dataDir, Path logDir) throws IOException {
     Path lock = logDir.resolve(SegmentLog.LOCK_FILE);
     long lockChangedNs = Files.exists(lock) ? FileOps.changeTimeNs(lock).orElse(UNKNOWN) : UNKNOWN;
     return new LogOwner(Directory.of(dataDir), Directory.of(logDir), lockChangedNs);
   }
 
-  /** Reads the file of a log; null if it is absent or damaged, so that a start writes it anew. */
+  /**
+   * Reads a log's owner file. Returns null if it is missing or corrupt, so that startup rewrites
+   * it.
+   */
   static @Nullable LogOwner read(Path logDir) throws IOException {
     Path file = logDir.resolve(SegmentLog.OWNER_FILE);
     if (!Files.exists(file)) {
@@ -95,23 +98,21 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
     syncs.replace(logDir.path.resolve(SegmentLog.OWNER_FILE), file.bytes());
   }
 
-  /**
-   * Whether the recorded data directory is another one than the claimant, and still has the log.
-   */
+  /** Whether the recorded data directory is not the claimant's, and still links to the log. */
   boolean excludes(LogOwner claimant) throws IOException {
     try {
       return Files.isSameFile(DataFile.LOG.in(dataDir.path), claimant.logDir.path)
           && !Files.isSameFile(dataDir.path, claimant.dataDir.path);
     } catch (AccessDeniedException outOfSight) {
-      return mayExclude(claimant); // it may be the original of another user, or be gone
+      return mayExclude(claimant); // the original may belong to another user, or be gone
     } catch (FileSystemException gone) {
       return false;
     }
   }
 
   /**
-   * Whether the data directory has been copied while the log has stayed. That is a move to another
-   * disk, or a copy whose original is out of sight, as in another container.
+   * Whether the data directory was copied while the log stayed in place. It was either moved to
+   * another disk, or is a copy whose original is not visible, for example from another container.
    */
   boolean mayExclude(LogOwner claimant) {
     boolean logStayed =
@@ -123,7 +124,7 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
       return !dataDir.hasNumbersOf(claimant.dataDir);
     }
     boolean logRestored = lockChangedNs != UNKNOWN && lockChangedNs != claimant.lockChangedNs;
-    // The device does not count here, since a reboot may give the same disk another number.
+    // Ignore the device here, because a reboot may assign the same disk a different number.
     return dataDir.inode != claimant.dataDir.inode && !logRestored;
   }
 }

@@ -10,11 +10,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out what the folder {@code member} of a data directory holds, without changing it.
+ * Inspects a data directory's {@code member} folder without modifying it.
  *
- * <p>As in etcd, this folder alone is the member: runbooks delete it to begin anew, and replace it
- * by one that was restored elsewhere. So {@code member/FORMAT} counts. The FORMAT beside the folder
- * is a copy for releases that read only that one, and counts only for a folder that they created.
+ * <p>As in etcd, this folder alone is the member: runbooks delete it to start over, or replace it
+ * with one that was restored elsewhere. {@code member/FORMAT} is therefore authoritative. The
+ * FORMAT next to the folder is a copy for releases that read only that file, and is used only for a
+ * folder that such a release created.
  */
 public final class MemberFolder {
 
@@ -23,9 +24,9 @@ public final class MemberFolder {
   private MemberFolder() {}
 
   /**
-   * Returns the format of the member in a data directory; null if no first start has completed.
+   * Returns the format of a data directory's member, or null if no first startup has completed.
    *
-   * @throws io.mooring.base.StartException if there is data whose format is not known
+   * @throws io.mooring.base.StartException if there is data in an unknown format
    */
   public static @Nullable FormatFile format(Path path) {
     Path root = path.toAbsolutePath().normalize();
@@ -36,7 +37,7 @@ public final class MemberFolder {
     }
   }
 
-  /** Returns the engine of a start: the one that is set, or else the one that wrote the data. */
+  /** Returns the engine to start with: the configured one, or else the one that wrote the data. */
   public static String engine(NodeConfig config) {
     FormatFile stored = config.disk().engineGiven() ? null : format(config.dataDir());
     return stored == null ? config.engine() : stored.engine();
@@ -62,7 +63,8 @@ public final class MemberFolder {
       return copy;
     }
     if (Files.exists(DataFile.FORMAT_COPY.in(root), LinkOption.NOFOLLOW_LINKS)) {
-      return FormatFile.read(root, DataFile.FORMAT_COPY.path()); // names the damage
+      return FormatFile.read(
+          root, DataFile.FORMAT_COPY.path()); // throws, describing the corruption
     }
     throw DataDirectory.refuse(
         root,
@@ -80,7 +82,7 @@ public final class MemberFolder {
                 OWN_ENTRY.matcher(entry.getFileName().toString()).matches() && !isEmpty(entry));
   }
 
-  /** An installer may have created a directory for the log in advance. */
+  /** An installer may have created the log directory in advance. */
   private static boolean isEmpty(Path entry) {
     String[] names = entry.toFile().list();
     return names != null && names.length == 0;

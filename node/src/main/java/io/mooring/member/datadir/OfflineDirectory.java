@@ -15,8 +15,8 @@ public final class OfflineDirectory {
   private OfflineDirectory() {}
 
   /**
-   * Removes a directory that is not complete, and that no process has open. Has no effect if it
-   * does not exist.
+   * Removes an incomplete data directory that no process has open. Has no effect if it does not
+   * exist.
    */
   public static void remove(Path root) throws IOException {
     if (Files.isSymbolicLink(root)) {
@@ -28,9 +28,9 @@ public final class OfflineDirectory {
   }
 
   /**
-   * Moves the member of one directory to another one that has none, atomically and durably.
+   * Atomically and durably moves the member folder into a data directory that has none.
    *
-   * @param from is not open, and on the file system of {@code root}
+   * @param from must not be open, and must be on the same file system as {@code root}
    */
   public static void moveMember(Path from, Path root) throws IOException {
     DirectoryLock held = DirectoryLock.take(root);
@@ -43,16 +43,16 @@ public final class OfflineDirectory {
   }
 
   /**
-   * Takes back a first start that the cluster has refused, so that the next start is a first one,
-   * too. Files of others stay.
+   * Discards the member's data, for example after the cluster rejected its first startup, so that
+   * the next startup is a first one again. Unrelated files are kept.
    *
-   * @param root is not open
+   * @param root must not be open
    */
   public static void discardMember(Path root) {
     try {
       DirectoryLock held = DirectoryLock.take(root);
       try {
-        // From here on, a crash leaves what looks like a first start that was killed.
+        // From here on, a crash leaves what looks like a first startup that was killed.
         Syncs.ON.replace(DataFile.FIRST_START.in(root), new byte[0]);
         Files.deleteIfExists(DataFile.FORMAT_COPY.in(root));
         FileOps.syncDirectory(root);
@@ -75,7 +75,7 @@ public final class OfflineDirectory {
     }
   }
 
-  /** Leaves a link, a mount point, and a directory with files of others. */
+  /** Leaves links, mount points and directories with unrelated files in place. */
   static void removeIfEmpty(Path directory) {
     if (!Files.isSymbolicLink(directory) && !directory.toFile().delete()) {
       LOG.debug("failed to remove {}", directory);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps a data directory usable by its owner, who cannot use the files that root creates. */
+/** Keeps a data directory usable by its owner, who cannot use files created by root. */
 public final class Ownership {
 
   private static final Logger LOG = LoggerFactory.getLogger(Ownership.class);
@@ -29,8 +29,8 @@ public final class Ownership {
   private Ownership() {}
 
   /**
-   * Refuses a path that is no directory, or whose owner lacks one of the member's files. Changes
-   * nothing.
+   * Rejects a path that is not a directory, or a writable data directory in which this user cannot
+   * write one of the member's files. Modifies nothing.
    */
   public static void checkUsable(Path path) {
     Path root = path.toAbsolutePath().normalize();
@@ -44,7 +44,7 @@ public final class Ownership {
     }
   }
 
-  /** A running member deletes files meanwhile. */
+  /** Tolerates missing files, because a running member may delete them during the check. */
   private static void checkWritable(Path root, File entry) {
     if (!entry.canWrite() && entry.exists()) {
       throw DataDirectory.refuse(root, new AccessDeniedException(entry.getPath()));
@@ -54,8 +54,8 @@ public final class Ownership {
   }
 
   /**
-   * Gives what root has written in a closed data directory, and in that of its log, to their
-   * owners.
+   * Changes the files that root wrote in a closed data directory, and in its log directory, back to
+   * each directory's owner.
    */
   public static void restore(Path root, @Nullable Path walDir) {
     try {
@@ -68,7 +68,7 @@ public final class Ownership {
     }
   }
 
-  /** Like {@link #restore}, but a member that root has created stays root's. */
+  /** Like {@link #restore}, but a member that root created stays owned by root. */
   static void restoreAfterRun(Path root, Path log) {
     try {
       if (FileModes.ownerId(DataFile.MEMBER.in(root)) != FileModes.ROOT) {
@@ -80,8 +80,8 @@ public final class Ownership {
   }
 
   /**
-   * Gives some entries, with all that they contain, to the owner of their directory. Has no effect
-   * unless root runs this process, and the directory is another user's.
+   * Recursively assigns the matching entries to their directory's owner. Has no effect unless this
+   * process runs as root and the directory belongs to another user.
    */
   private static void giveToOwner(Path directory, Predicate<String> names) throws IOException {
     if (CurrentProcess.userId() != FileModes.ROOT
@@ -89,7 +89,8 @@ public final class Ownership {
       return;
     }
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
-      // Only through descriptors: the owner could replace any part of a path by a link meanwhile.
+      // Use only descriptors, because the owner could concurrently replace any path component with
+      // a link.
       if (entries instanceof SecureDirectoryStream<Path> opened) {
         give(
             opened,

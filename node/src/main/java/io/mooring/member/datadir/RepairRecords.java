@@ -15,18 +15,18 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * What repairs leave in a data directory. It outlasts the replacement of the member, since it is
- * about the disk. All methods block.
+ * The files that repairs leave in a data directory. They survive the member's replacement, because
+ * they concern the disk. All methods block.
  *
  * <pre>
- *   member/REPAIRED          the time of the last mark that was repaired
- *   member/outvoted-TIME/    a member whose store was outvoted; only an operator deletes it
- *   member/damaged-TIME/     a member whose log was damaged, until its successor votes
+ *   member/REPAIRED          the time of the last corruption marker that was repaired
+ *   member/outvoted-TIME/    a member whose store diverged; only an operator deletes it
+ *   member/damaged-TIME/     a member whose log was corrupt, until its replacement is a voter
  * </pre>
  *
- * The last two are data directories of their own, which never start before {@code mooring recover}.
- * Their files are hard links where that is possible: a repair deletes the originals, and writes no
- * entries or rows to them.
+ * <p>The last two are data directories in their own right, which cannot start until {@code mooring
+ * recover} is run. Their files are hard links where possible, since a repair deletes the originals
+ * and writes no entries or rows to them.
  */
 public final class RepairRecords {
 
@@ -43,7 +43,7 @@ public final class RepairRecords {
     this.syncs = syncs;
   }
 
-  /** Returns when the last damage that was repaired had been found; 0 for none. */
+  /** Returns when the last repaired corruption was detected, or 0 if there was none. */
   public long lastDamageUnixMs() {
     try {
       return Long.parseLong(Files.readString(DataFile.REPAIRED.in(directory.root())).strip());
@@ -52,20 +52,24 @@ public final class RepairRecords {
     }
   }
 
-  /** Whether another damage was repaired shortly before. A repair that is repeated is no other. */
+  /**
+   * Whether a different corruption was repaired recently. Retrying the same repair doesn't count.
+   */
   public boolean isRecurrence(DamageMark mark) {
     long sinceMs = Math.abs(mark.foundUnixMs() - lastDamageUnixMs());
     return sinceMs != 0 && sinceMs < RepairDecision.PROBATION_MS;
   }
 
-  /** Records a repair, before its mark is removed. */
+  /** Records a repair. Called before its marker is removed. */
   public void repaired(DamageMark mark) throws IOException {
     syncs.replace(
         DataFile.REPAIRED.in(directory.root()),
         (mark.foundUnixMs() + "\n").getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Keeps the member's store and log, unless an earlier start has done so, and says where. */
+  /**
+   * Preserves the member's store and log, unless an earlier startup already has, and returns where.
+   */
   public Path keep(DamageMark mark) throws IOException {
     Damage damage = mark.damage();
     Path kept =
@@ -100,12 +104,12 @@ public final class RepairRecords {
     return kept;
   }
 
-  /** Returns the outvoted stores that wait for an operator. */
+  /** Returns the diverged stores that are waiting for an operator. */
   public List<Path> outvotedStores() throws IOException {
     return kept(OUTVOTED);
   }
 
-  /** Deletes the files of a member that has replaced itself. */
+  /** Deletes the preserved files of a member that has replaced itself. */
   public void deleteDamaged() throws IOException {
     for (Path kept : kept(DAMAGED)) {
       FileOps.deleteTree(kept);
@@ -119,7 +123,9 @@ public final class RepairRecords {
         .toList();
   }
 
-  /** Gives a file, or all files of a directory, a second name. What is missing is left out. */
+  /**
+   * Hard-links a file or directory tree, or copies it if linking fails. Missing files are skipped.
+   */
   private void link(Path original, Path copy) throws IOException {
     if (Files.isDirectory(original)) {
       Files.createDirectory(copy, FileModes.privateDirectory());

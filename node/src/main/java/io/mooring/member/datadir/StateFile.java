@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The text of a small state file, which has one {@code key=value} per line. Keys may repeat. The
- * class of each file decides which lines it requires and which it ignores.
+ * The text of a small state file, which has one {@code key=value} per line. Keys may repeat. Each
+ * file's class decides which lines it requires and which it ignores.
  */
 final class StateFile {
 

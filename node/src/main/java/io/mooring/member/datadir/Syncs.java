@@ -11,17 +11,19 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Set;
 
-/** Whether changes of a data directory are made durable. All methods block. */
+/** Whether changes to a data directory are fsynced. All methods block. */
 public enum Syncs {
   ON,
-  /** For unsafe-no-fsync: a first start has a dozen syncs, which may take most of its time. */
+  /**
+   * For unsafe-no-fsync. A first startup performs a dozen syncs, which can take most of its time.
+   */
   OFF;
 
   public static Syncs of(boolean syncs) {
     return syncs ? ON : OFF;
   }
 
-  /** Makes creations and renames in a directory durable. */
+  /** Makes file creations and renames in a directory durable. */
   void directory(Path directory) throws IOException {
     if (this == ON) {
       FileOps.syncDirectory(directory);
@@ -52,13 +54,13 @@ public enum Syncs {
     }
   }
 
-  /** Overwrites a small file in its place. That needs no free space, but is not atomic. */
+  /** Overwrites a small file in place, which needs no free space but is not atomic. */
   void overwrite(Path file, byte[] content) throws IOException {
     try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
       open.write(content);
       open.setLength(content.length);
       if (this == ON) {
-        open.getChannel().force(true); // unlike FileDescriptor.sync, a full sync on a Mac
+        open.getChannel().force(true); // unlike FileDescriptor.sync, this is a full sync on macOS
       }
     }
   }

@@ -1,5 +1,7 @@
 /**
- * The data directory of a member: its lock, its format, and the places of log and engine.
+ * A member's data directory: its lock, its format, and the locations of the Raft log and the
+ * engine. Start with {@link io.mooring.member.datadir.DataDirectory}; {@link
+ * io.mooring.member.datadir.DataFile} lists the files.
  *
  * <p>Internal: not a supported API.
  */

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** HTTP listeners that are not for clients: those of the peer URLs and of the metrics URLs. */
+/** The HTTP listeners for the peer and metrics URLs, which don't serve clients. */
 public final class InternalListeners {
 
   private static final Logger LOG = LoggerFactory.getLogger(InternalListeners.class);
@@ -26,12 +26,11 @@ public final class InternalListeners {
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
   /**
-   * With the default window of 64 KiB, a round trip of 10 ms would limit a snapshot to 6 MB a
-   * second.
+   * With the default 64 KiB window, a 10 ms round trip would limit a snapshot to 6 MB per second.
    */
   private static final int WINDOW_BYTES = 4 << 20;
 
-  /** Closes connections without traffic; members ping each other far more often. */
+  /** The idle connection timeout. Members ping each other far more often. */
   private static final int IDLE_SECONDS = 120;
 
   private final List<HttpServer> servers;
@@ -44,8 +43,8 @@ public final class InternalListeners {
    * Listens on every URL.
    *
    * @param loop runs the handler
-   * @param tls for URLs with https
-   * @return fails with a {@link StartException} that names a URL which cannot be bound
+   * @param tls used for {@code https} URLs
+   * @return fails with a {@link StartException} that names the URL if one cannot be bound
    */
   public static Future<InternalListeners> start(
       VertxLoop loop, List<URI> urls, Tls tls, Handler<HttpServerRequest> handler) {
@@ -99,7 +98,7 @@ public final class InternalListeners {
                     new StartException(url + ": cannot listen: " + cause.getMessage())));
   }
 
-  /** The bound ports, in the order of the URLs. */
+  /** Returns the bound ports, in the order of the URLs. */
   List<Integer> ports() {
     return servers.stream().map(HttpServer::actualPort).toList();
   }
@@ -108,7 +107,7 @@ public final class InternalListeners {
     return Future.join(servers.stream().map(HttpServer::close).toList()).mapEmpty();
   }
 
-  /** Responds like Go's HTTP server to a path that it does not know. */
+  /** Responds to an unknown path in the same way as Go's HTTP server. */
   public static void notFound(HttpServerRequest request) {
     request
         .response()

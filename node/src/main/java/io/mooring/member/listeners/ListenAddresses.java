@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Turns listen URLs into addresses, and checks them before the data directory is touched. */
+/** Converts listen URLs to addresses, and checks them before the data directory is touched. */
 public final class ListenAddresses {
 
   private ListenAddresses() {}
@@ -39,8 +39,8 @@ public final class ListenAddresses {
   }
 
   /**
-   * Groups client URLs by their address, in their order: one address may serve both {@code http}
-   * and {@code https}. Each URL with port 0 gets a port of its own.
+   * Groups client URLs by address, preserving their order, since one address may serve both {@code
+   * http} and {@code https}. Each URL with port 0 gets its own port.
    */
   public static List<List<URI>> byAddress(List<URI> urls) {
     Map<Object, List<URI>> groups = new LinkedHashMap<>();
@@ -74,8 +74,8 @@ public final class ListenAddresses {
   }
 
   /**
-   * Checks that every listen address can be bound. If another process binds one of them before this
-   * member does, the start fails later, with the same message.
+   * Checks that every listen address can be bound. If another process binds one before this member
+   * does, startup fails later with the same message.
    *
    * @throws StartException names the flag and the address
    */
@@ -133,14 +133,14 @@ public final class ListenAddresses {
   }
 
   /**
-   * Deletes the file of a Unix socket on which no process listens. A killed member leaves such a
-   * file, and it would prevent this one from listening there.
+   * Deletes a stale Unix socket file. A killed member leaves one behind, which would prevent this
+   * member from listening there.
    */
   private static void clearSocket(Path path) throws IOException {
     if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
       return;
     }
-    // A socket is neither a file nor a directory nor a link.
+    // A socket is not a regular file, directory or link.
     if (!Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
         .isOther()) {
       throw new IOException("the path exists and is not a socket");

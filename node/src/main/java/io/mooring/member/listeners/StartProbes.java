@@ -6,18 +6,18 @@ import io.vertx.core.json.JsonObject;
 import java.util.function.Supplier;
 
 /**
- * Answers at the metrics URLs during a long step of a start, before the member has its own pages. A
- * restart would not help such a member, so it passes the probes of liveness. It fails all others,
- * and says why.
+ * Serves the metrics URLs during a long startup step, before the member has its own endpoints. A
+ * restart wouldn't help such a member, so it passes liveness probes. It fails all other probes and
+ * reports the reason.
  *
  * @param check the name of the failed check in {@code /readyz}
  * @param reason what the member is doing or waiting for; called on the listener's event loop
- * @param metrics the page /metrics; empty for none
+ * @param metrics the body of {@code /metrics}; empty for none
  */
 public record StartProbes(String check, Supplier<String> reason, String metrics)
     implements Handler<HttpServerRequest> {
 
-  /** Creates probes without metrics. */
+  /** Creates a handler that serves no metrics. */
   public StartProbes(String check, Supplier<String> reason) {
     this(check, reason, "");
   }

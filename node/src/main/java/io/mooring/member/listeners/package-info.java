@@ -1,6 +1,7 @@
 /**
- * The addresses on which a member listens, and the HTTP servers of its peer URLs and metrics URLs.
- * Those of the client URLs are in {@code net.http}.
+ * A member's listen addresses, and the HTTP servers for its peer and metrics URLs. Start with
+ * {@link io.mooring.member.listeners.InternalListeners}. The servers for client URLs are in {@code
+ * net.http}.
  *
  * <p>Internal: not a supported API.
  */

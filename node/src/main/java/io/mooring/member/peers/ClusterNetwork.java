@@ -54,29 +54,30 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects Raft with the other members: messages and snapshots in both directions, and the member
- * table that says which links there are. Messages of Raft go out through {@link #send(List)}, those
- * of other members come in through {@link #received(List, long)}.
+ * Connects Raft to the other members. It carries messages and snapshots in both directions, and
+ * keeps the links in sync with the member table. Raft messages leave through {@link #send(List)}
+ * and arrive through {@link #received(List, long)}.
  *
- * <p>Runs on the event loop that it shares with Raft, except where a method says otherwise.
+ * <p>Runs on the Raft event loop unless a method says otherwise.
  */
 public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEvents {
 
   /**
-   * The largest entry that another member may send. It may allow larger requests than this one, as
-   * during a rolling change of the setting, and a log cannot go on past an entry that is refused.
+   * The largest entry that any member may send. A peer may allow larger requests than this member
+   * does, for example during a rolling change of the setting, and replication cannot continue past
+   * a rejected entry.
    */
   private static final int MAX_PEER_ENTRY_BYTES =
       NodeConfig.Limits.MAX_REQUEST_BYTES + Limits.MESSAGE_OVERHEAD_BYTES;
 
   /**
-   * The member that the network belongs to.
+   * The member that this network belongs to.
    *
-   * @param tls of the peer URLs
-   * @param known the members that the settings or a probe name; empty once the member table has
-   *     some
-   * @param applied the newest view of the apply thread
-   * @param removed called when another member says that this one was removed from the cluster
+   * @param tls used for the peer URLs
+   * @param known the members from the settings or a cluster probe; empty if the member table is
+   *     already populated
+   * @param applied supplies the apply thread's latest view
+   * @param removed called when a peer reports that this member was removed from the cluster
    * @param refusedAsCopy see {@link PeerEvents#refusedAsCopy}
    */
   public record Self(
@@ -97,22 +98,24 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   private final PeerNetwork network;
   private final VersionPage version;
 
-  /** The members to which a snapshot is on its way, until they have loaded it. Any thread. */
+  /** The members that are being sent a snapshot, until they have loaded it. Thread-safe. */
   private final Set<Long> snapshotRecipients = ConcurrentHashMap.newKeySet();
 
-  /** The driver needs this network for its construction, so it is set afterwards. */
+  /** Set after construction, because the driver's constructor needs this network. */
   private @Nullable RaftDriver raft;
 
-  /** The member table that the links correspond to. Belongs to the apply thread once that runs. */
+  /** The member table that the links reflect. Confined to the apply thread once that is running. */
   private @Nullable MemberTable followed;
 
-  /** Whether the network knows that this member has served. Belongs to the same thread. */
+  /**
+   * Whether the transport has been told that this member has served. Confined to the same thread.
+   */
   private boolean served;
 
   private volatile @Nullable InternalListeners listeners;
   private volatile LongSupplier passwordsVersion = () -> 0;
 
-  /** Builds the network; it connects and binds nothing before {@link #start}. */
+  /** Creates the network. Nothing is bound or connected until {@link #start}. */
   public ClusterNetwork(Self self, VertxLoop raftLoop, VertxLoop peerLoop) {
     this.self = self;
     this.peerLoop = peerLoop;
@@ -138,7 +141,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     network.receiveSnapshots(snapshots);
   }
 
-  /** Uses the members that the settings or a probe name, until the member table has some. */
+  /** Uses the members from the settings or a cluster probe until the member table is populated. */
   @Override
   public Future<Void> start() {
     List<Member> known = self.known();
@@ -153,7 +156,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
         .mapEmpty();
   }
 
-  /** Runs on the peer loop. */
+  /** Runs on the peer event loop. */
   private void handle(HttpServerRequest request) {
     if (PeerEndpoint.serves(request)) {
       network.endpoint().handle(request);
@@ -237,7 +240,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     return raft().received(messages, bytes);
   }
 
-  /** Runs on the peer loop. */
+  /** Runs on the peer event loop. */
   @Override
   public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
     return raft().received(caller, snapshot);
@@ -273,22 +276,22 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     return self.names().of(memberId);
   }
 
-  /** Answers the requests of other members, some of them only while this member leads. */
+  /** Returns the handler for peers' requests, some of which only the leader serves. */
   public LeaderRequestHandler leaderRequests() {
     return leaderRequests;
   }
 
-  /** Returns a client for requests to a leader that is another member. Any thread. */
+  /** Returns a client for sending requests to a remote leader. Thread-safe. */
   public LeaderClient leaderClient() {
     return new RemoteLeaderClient(network);
   }
 
-  /** See {@link RemoteLeaderClient#promoteSelf}. Any thread. */
+  /** See {@link RemoteLeaderClient#promoteSelf}. Thread-safe. */
   public Future<JoinAnswer> promoteSelf(Loop caller, long leaderId, long timeoutNs) {
     return new RemoteLeaderClient(network).promoteSelf(caller, leaderId, timeoutNs);
   }
 
-  /** Returns whether a member receives or loads a snapshot from this one. Any thread. */
+  /** Returns whether a member is receiving or loading a snapshot from this one. Thread-safe. */
   public boolean receivesSnapshot(long memberId) {
     return snapshotRecipients.contains(memberId);
   }
@@ -298,7 +301,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     return network;
   }
 
-  /** Sends a query for {@code Inquiries}. Any thread. */
+  /** Sends a peer query for {@code Inquiries}. Thread-safe. */
   public Future<String> inquire(Loop caller, long memberId, String question, long timeoutNs) {
     return network
         .call(caller, memberId, PeerMethods.INQUIRE, StringValue.of(question), timeoutNs)
@@ -310,20 +313,20 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     return network.call(peerLoop, memberId, PeerMethods.COMPARE, request, timeoutNs);
   }
 
-  /** Serves the password cache, and reports its version with each ping. Any thread. */
+  /** Serves the password cache, and reports its version with each ping. Thread-safe. */
   public void servePasswords(PasswordLogins cache) {
     network.serve(
         PeerMethods.PASSWORDS, (request, call) -> Future.succeededFuture(cache.page(request)));
     passwordsVersion = cache::version;
   }
 
-  /** Fetches a page of a member's password cache. Completes on the peer loop. */
+  /** Fetches a page of a member's password cache. Completes on the peer event loop. */
   public Future<PasswordsAnswer> passwords(
       long memberId, PasswordsRequest request, long timeoutNs) {
     return network.call(peerLoop, memberId, PeerMethods.PASSWORDS, request, timeoutNs);
   }
 
-  /** Returns the version of a member's password cache in its latest ping, or 0. Any thread. */
+  /** Returns the password cache version from a member's latest ping, or 0. Thread-safe. */
   public long passwordsVersion(long memberId) {
     PeerFrame ping = network.lastPing(memberId);
     return ping == null ? 0 : ping.getPasswordsVersion();

@@ -36,9 +36,10 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Responds to requests of other members. A description of the cluster is available from the start;
- * requests to the leader (renew leases, add a newcomer, promote a learner) are refused until this
- * member serves and leads. Runs on the peer loop, except for {@link #renewOnStream}.
+ * Responds to requests from other members. The cluster description is available immediately.
+ * Requests for the leader (renewing leases, adding a joining member, promoting a learner) are
+ * rejected unless this member is serving and is the leader. Runs on the peer event loop, except for
+ * {@link #renewOnStream}.
  */
 public final class LeaderRequestHandler {
 
@@ -46,7 +47,7 @@ public final class LeaderRequestHandler {
   private final MemberInfo member;
   private final Supplier<View> view;
 
-  /** Null until this member serves. */
+  /** Null until this member is serving. */
   private volatile @Nullable Services services;
 
   private record Services(
@@ -58,13 +59,12 @@ public final class LeaderRequestHandler {
     this.view = view;
   }
 
-  /** Accepts requests to the leader from now on. Any thread. */
+  /** Starts accepting requests for the leader. Thread-safe. */
   public void open(
       Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService newcomers) {
     services = new Services(consensus, leases, cluster, newcomers);
   }
 
-  /** Registers the handlers of this class. */
   void register(PeerNetwork peers) {
     peers.serve(PeerMethod.DESCRIBE, (request, call) -> Future.succeededFuture(describe()));
     peers.serve(PeerMethod.JOIN, this::join);
@@ -103,7 +103,7 @@ public final class LeaderRequestHandler {
     return Future.succeededFuture(JoinAnswer.newBuilder().setObstacle(text).build());
   }
 
-  /** Returns the services while this member serves and leads, and otherwise null. */
+  /** Returns the services if this member is serving and is the leader, otherwise null. */
   private @Nullable Services asLeader() {
     Services present = services;
     boolean leads = present != null && present.consensus.status().leaderId() == member.memberId();

@@ -14,7 +14,7 @@ import io.mooring.peer.PeerMethod;
 import io.mooring.peer.PeerMethod.Access;
 import java.util.List;
 
-/** The methods that members call on each other. {@code peer.proto} describes each one. */
+/** The RPCs that members call on each other. {@code peer.proto} describes each one. */
 public final class PeerMethods {
 
   static final PeerMethod<LeaderAsk, LeaderAnswer> ASK =
@@ -42,7 +42,10 @@ public final class PeerMethods {
           .withGreetingField(
               CompareRequest::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build());
 
-  /** A corrupted member has no Raft stream on which it could learn why it is rejected. */
+  /**
+   * Includes the reason for a rejection, because a corrupt member has no Raft stream to learn it
+   * from.
+   */
   public static final PeerMethod<RepairRequest, RepairAnswer> REPAIR =
       PeerMethod.of(
               "Repair",
@@ -58,7 +61,7 @@ public final class PeerMethods {
                       .setRemoved(welcome.getRefusal() == PeerWelcome.Refusal.REMOVED)
                       .build());
 
-  /** Anyone who could forge the response could choose any user's password. */
+  /** Requires mutual TLS: anyone who could forge the response could choose any user's password. */
   static final PeerMethod<PasswordsRequest, PasswordsAnswer> PASSWORDS =
       PeerMethod.of(
               "Passwords",

@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Sends requests to a leader that is another member, over the network between members. {@link
- * LeaderRequestHandler} is the other end. Any thread.
+ * Sends requests to a remote leader over the peer transport. {@link LeaderRequestHandler} is the
+ * server side. Thread-safe.
  */
 final class RemoteLeaderClient implements LeaderClient {
 
@@ -91,7 +91,7 @@ final class RemoteLeaderClient implements LeaderClient {
     return send(loop, leaderId, message, timeoutNs, LeaderAnswer::getPromoted);
   }
 
-  /** Asks the leader to make this member, which has joined by itself, a voter. */
+  /** Asks the leader to promote this automatically joined member to a voter. */
   Future<JoinAnswer> promoteSelf(Loop loop, long leaderId, long timeoutNs) {
     LeaderAsk message =
         LeaderAsk.newBuilder()
@@ -114,8 +114,8 @@ final class RemoteLeaderClient implements LeaderClient {
   }
 
   /**
-   * Returns the error of a refusal. Errors after which the caller tries the next leader are
-   * recognized by their text; all others go to the client with code and text.
+   * Converts a rejection to an error. The errors that make the caller try the next leader are
+   * recognized by their text. All others reach the client with their code and text.
    */
   private static WireError refusal(LeaderAnswer.Refusal refusal) {
     for (WireError known :

@@ -27,8 +27,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The network of a marked member. It finds the others by their peer URLs, calls them, and receives
- * a snapshot. It carries no messages of Raft. Runs on the peer loop.
+ * The peer transport of a member that is marked as corrupt. It finds the other members by their
+ * peer URLs, calls them and receives a snapshot, but carries no Raft messages. Runs on the peer
+ * event loop.
  */
 public final class RepairNetwork implements RepairSearch.Calls {
 
@@ -37,14 +38,14 @@ public final class RepairNetwork implements RepairSearch.Calls {
   private final NewcomerNetwork descriptions;
   private final PeerNetwork network;
 
-  /** Where members may be; it grows by what they say. */
+  /** The URLs at which members may be found. Grows as they describe the cluster. */
   private final Set<String> peerUrls;
 
   /**
-   * Creates a network without connections.
+   * Creates the transport without opening any connections.
    *
-   * @param directories shown to the others, so that a cluster with another history sends nothing
-   * @param peerUrls of the other members, as far as they are known
+   * @param directories sent to peers, so that a cluster with a different history sends nothing
+   * @param peerUrls the other members' URLs, as far as they are known
    */
   public RepairNetwork(
       VertxLoop loop,
@@ -70,7 +71,7 @@ public final class RepairNetwork implements RepairSearch.Calls {
     network.restrictToRepair();
   }
 
-  /** Listens for snapshots. Any thread. */
+  /** Listens for snapshots. Thread-safe. */
   public Future<InternalListeners> listen(List<URI> urls, SnapshotSink sink) {
     network.receiveSnapshots(sink);
     return InternalListeners.start(loop, urls, self.tls(), network.endpoint());
@@ -103,13 +104,13 @@ public final class RepairNetwork implements RepairSearch.Calls {
     return network.call(loop, memberId, PeerMethods.REPAIR, request, timeoutNs);
   }
 
-  /** Closes the connections of its calls. Any thread. */
+  /** Closes all outgoing connections. Thread-safe. */
   public Future<Void> close() {
     loop.execute(descriptions::close);
     return network.close();
   }
 
-  /** A network that is restricted to a repair has none of these events. */
+  /** A no-op listener, because a network in repair mode produces none of these events. */
   private static final class WithoutRaft implements PeerEvents, DirectoryGuard.Listener {
     @Override
     public boolean received(List<Message> messages, long bytes) {

@@ -1,5 +1,6 @@
 /**
- * Connects a member's Raft and services with the other members, over the package {@code peer}.
+ * Connects a member's Raft driver and services to the other members, using the {@code peer}
+ * package. Start with {@link io.mooring.member.peers.ClusterNetwork}.
  *
  * <p>Internal: not a supported API.
  */
