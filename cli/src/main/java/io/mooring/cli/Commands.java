@@ -24,6 +24,7 @@ import io.mooring.cli.command.UsageException;
 import io.mooring.cli.importing.ImportCommand;
 import io.mooring.cli.inspect.HealthCommand;
 import io.mooring.cli.inspect.StatusCommand;
+import io.mooring.cli.inspect.TopCommand;
 import io.mooring.cli.keys.DelCommand;
 import io.mooring.cli.keys.ElectCommand;
 import io.mooring.cli.keys.GetCommand;
@@ -109,6 +110,7 @@ public final class Commands {
                   "Show cluster status; check a member's health",
                   StatusCommand.class,
                   HealthCommand.class),
+              new Line("Show the busiest clients", TopCommand.class),
               new Line("Bootstrap a new cluster", InitCommand.class),
               new Line(
                   "Manage cluster membership; transfer leadership",

@@ -17,8 +17,10 @@ import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.config.NodeConfig;
 import io.mooring.console.Assets;
+import io.mooring.console.BusiestClients;
 import io.mooring.console.ClusterParts;
 import io.mooring.console.Console;
+import io.mooring.console.Diagnostics;
 import io.mooring.console.DnsRoutes;
 import io.mooring.console.LastContacts;
 import io.mooring.console.MemberActivity;
@@ -257,6 +259,8 @@ final class ClientApi {
                 registry.handlers(
                     loop, access, readers, clusterParts().heldLeases(), grpc.calls()));
     catalogueRoutes.addTo(router);
+    Diagnostics diagnostics = new Diagnostics(consensus, this::clusterParts);
+    diagnostics.addTo(router, registry.pipeline(loop, own));
     if (http.console()) {
       DnsRoutes names = new DnsRoutes(dns, catalogue, access);
       new Console(
@@ -271,7 +275,8 @@ final class ClientApi {
                   clusterParts(),
                   access,
                   catalogueRoutes,
-                  names),
+                  names,
+                  diagnostics),
               registry.pipeline(loop, own),
               consoleFiles)
           .addTo(router);
@@ -352,6 +357,7 @@ final class ClientApi {
             opened.dangers),
         activity,
         new ServiceWatchers(hubs, httpTraffic, catalogue.sources()),
+        new BusiestClients(inquiries, opened.shares.traffic(), hubs, httpTraffic, readers),
         services.maintenanceService(own, administration),
         consensus,
         leases);

@@ -60,6 +60,7 @@ public class ConsoleAccessTest {
           // Cluster. The download checks the user of its ticket, see ClusterRoutesIT.
           new Row("GET members", Who.USER, ""),
           new Row("GET members/activity", Who.ROOT, ""),
+          new Row("POST clients", Who.ROOT, ""),
           new Row("POST leader", Who.ROOT, "to=1"),
           new Row("POST backup/ticket", Who.ROOT, ""),
           new Row("GET backup", Who.ANYONE, "ticket=none"),

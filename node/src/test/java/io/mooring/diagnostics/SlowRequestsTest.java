@@ -17,6 +17,7 @@ import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.CapturedLog;
+import io.mooring.eventloop.Holder;
 import io.mooring.machine.Outcome;
 import io.mooring.raft.WriteTimes;
 import io.mooring.testing.RawClient;
@@ -38,6 +39,8 @@ class SlowRequestsTest {
           + " \\d+ ms until applied; \\d+ bytes";
   private static final String READING =
       "\\d+ ms: \\d+ ms waiting for the read index, \\d+ ms reading; \\d+ bytes";
+
+  private static final String FROM = "; from 127\\.0\\.0\\.1 \\(port \\d+\\)";
 
   @TempDir private Path directory;
 
@@ -62,12 +65,13 @@ class SlowRequestsTest {
       assertThat(log.take())
           .singleElement()
           .asString()
-          .matches("WARN slow PUT took " + STAGES + ", key \"/a \\\\\"b\\\\\"\\\\n\", succeeded");
+          .matches(
+              "WARN slow PUT took " + STAGES + ", key \"/a \\\\\"b\\\\\"\\\\n\", succeeded" + FROM);
       call(client, "Range", GET, RangeResponse.getDefaultInstance());
       assertThat(log.take())
           .singleElement()
           .asString()
-          .matches("WARN slow RANGE took " + READING + ", key .*, succeeded");
+          .matches("WARN slow RANGE took " + READING + ", key .*, succeeded" + FROM);
       TxnRequest reads =
           TxnRequest.newBuilder()
               .addCompare(Compare.newBuilder().setKey(KEY))
@@ -77,7 +81,11 @@ class SlowRequestsTest {
       assertThat(log.take())
           .singleElement()
           .asString()
-          .matches("WARN slow read-only TXN took " + READING + ", 1 operations, key .*, succeeded");
+          .matches(
+              "WARN slow read-only TXN took "
+                  + READING
+                  + ", 1 operations, key .*, succeeded"
+                  + FROM);
       CompactionRequest future = CompactionRequest.newBuilder().setRevision(99).build();
       call(client, "Compact", future, CompactionResponse.getDefaultInstance());
       assertThat(log.take())
@@ -86,7 +94,8 @@ class SlowRequestsTest {
           .matches(
               "WARN slow COMPACTION took "
                   + STAGES
-                  + ", refused: etcdserver: mvcc: required revision is a future revision");
+                  + ", refused: etcdserver: mvcc: required revision is a future revision"
+                  + FROM);
     }
   }
 
@@ -102,7 +111,7 @@ class SlowRequestsTest {
       if (i == 1_000) { // the classes are loaded now
         before = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
       }
-      slow.write(command, 999, times, result);
+      slow.write(Holder.MEMBER, command, 999, times, result);
     }
     long after = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
     assertThat(after - before).isLessThan(1_000);

@@ -1,5 +1,8 @@
 package io.mooring.cli.command;
 
+import io.mooring.api.etcdserverpb.AuthenticateRequest;
+import io.mooring.client.internal.Endpoint;
+import io.mooring.client.internal.Rpc;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.net.tls.ClientTls;
 import io.vertx.core.buffer.Buffer;
@@ -11,6 +14,9 @@ import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.function.Consumer;
 import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 
@@ -28,11 +34,74 @@ public final class MemberHttp {
   /** Sends a GET, or a POST if there is a body. */
   public static Answer send(HttpURLConnection request, @Nullable JsonObject body)
       throws IOException {
+    return read(write(request, body));
+  }
+
+  /**
+   * Sends a request to the first endpoint that responds, with the command's credentials if needed.
+   *
+   * @param body null for a GET
+   * @param onSkip receives each endpoint that failed before the next one is tried
+   * @return the response, whose headers have arrived
+   */
+  public static HttpURLConnection call(
+      RemoteCluster cluster,
+      String path,
+      @Nullable JsonObject body,
+      Duration timeout,
+      Consumer<String> onSkip)
+      throws IOException {
+    // For the JDK, 0 is no timeout at all.
+    int timeoutMs = (int) Math.max(1, Math.min(Integer.MAX_VALUE, timeout.toMillis()));
+    IOException failure = new IOException("this API is not available over a Unix socket");
+    String failed = null;
+    for (String url : cluster.endpoints()) {
+      if (Endpoint.parse(url, false).socketPath() != null) {
+        continue;
+      }
+      if (failed != null) {
+        onSkip.accept(failed);
+      }
+      try {
+        HttpURLConnection response = write(open(cluster, url + path, timeoutMs), body);
+        AuthenticateRequest login = cluster.login();
+        if (response.getResponseCode() == HttpURLConnection.HTTP_UNAUTHORIZED && login != null) {
+          var unused = read(response); // frees the connection for the retry
+          response = open(cluster, url + path, timeoutMs);
+          response.setRequestProperty("Authorization", authorization(cluster, login));
+          write(response, body).getResponseCode();
+        }
+        return response;
+      } catch (IOException e) {
+        failure = e;
+        failed = url;
+      }
+    }
+    throw failure;
+  }
+
+  /** Prefers Basic authentication, because a member issues tokens only while it has a leader. */
+  private static String authorization(RemoteCluster cluster, AuthenticateRequest login) {
+    if (login.getName().contains(":")) { // which Basic authentication cannot express
+      return cluster.call(Rpc.AUTHENTICATE, login).getToken();
+    }
+    String credentials = login.getName() + ":" + login.getPassword();
+    return "Basic "
+        + Base64.getEncoder().encodeToString(credentials.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static HttpURLConnection write(HttpURLConnection request, @Nullable JsonObject body)
+      throws IOException {
     if (body != null) {
       request.setDoOutput(true);
       request.setRequestProperty("Content-Type", "application/json");
       request.getOutputStream().write(body.toBuffer().getBytes());
     }
+    return request;
+  }
+
+  /** Reads the whole response to a request that has been sent. */
+  public static Answer read(HttpURLConnection request) throws IOException {
     int status = request.getResponseCode();
     try (InputStream in =
         status < HttpURLConnection.HTTP_BAD_REQUEST

@@ -31,6 +31,15 @@ public final class MemberText {
     return size(status.sizeBytes());
   }
 
+  /** Returns a size in the largest unit that fits, such as {@code 12 B} or {@code 1.5 GiB}. */
+  public static String scaledSize(long bytes) {
+    int power = (Long.SIZE - 1 - Long.numberOfLeadingZeros(bytes | 1)) / 10;
+    return power == 0
+        ? bytes + " B"
+        : String.format(
+            Locale.ROOT, "%.1f %ciB", bytes / Math.pow(1024, power), "KMGTPE".charAt(power - 1));
+  }
+
   /** Returns a size with its unit. */
   public static String size(long bytes) {
     return String.format(Locale.ROOT, "%.1f MiB", bytes / MIB);

@@ -2,14 +2,11 @@ package io.mooring.cli.registry;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.base.StartException;
 import io.mooring.catalogue.Namespace;
 import io.mooring.cli.command.MemberHttp;
 import io.mooring.cli.command.MemberHttp.Answer;
 import io.mooring.cli.command.SafeText;
-import io.mooring.client.internal.Endpoint;
-import io.mooring.client.internal.Rpc;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -18,7 +15,6 @@ import java.net.HttpURLConnection;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -159,35 +155,7 @@ final class CatalogueHttp {
   private static Answer call(
       RemoteCluster cluster, String route, @Nullable JsonObject body, Duration timeout)
       throws IOException {
-    // For the JDK, 0 is no timeout at all.
-    int timeoutMs = (int) Math.max(1, Math.min(Integer.MAX_VALUE, timeout.toMillis()));
-    IOException failure = new IOException("the catalog API is not available over a Unix socket");
-    for (String url : cluster.endpoints()) {
-      try {
-        if (Endpoint.parse(url, false).socketPath() == null) {
-          String address = url + "/catalogue/v1/" + route;
-          Answer answer = MemberHttp.send(MemberHttp.open(cluster, address, timeoutMs), body);
-          AuthenticateRequest login = cluster.login();
-          if (answer.status() != HttpURLConnection.HTTP_UNAUTHORIZED || login == null) {
-            return answer;
-          }
-          HttpURLConnection again = MemberHttp.open(cluster, address, timeoutMs);
-          again.setRequestProperty("Authorization", authorization(cluster, login));
-          return MemberHttp.send(again, body);
-        }
-      } catch (IOException e) {
-        failure = e;
-      }
-    }
-    throw failure;
-  }
-
-  /** Prefers Basic authentication, because a member issues tokens only while it has a leader. */
-  private static String authorization(RemoteCluster cluster, AuthenticateRequest login) {
-    if (login.getName().contains(":")) { // which Basic authentication cannot express
-      return cluster.call(Rpc.AUTHENTICATE, login).getToken();
-    }
-    String credentials = login.getName() + ":" + login.getPassword();
-    return "Basic " + Base64.getEncoder().encodeToString(credentials.getBytes(UTF_8));
+    return MemberHttp.read(
+        MemberHttp.call(cluster, "/catalogue/v1/" + route, body, timeout, skipped -> {}));
   }
 }

@@ -98,6 +98,7 @@ public final class ClientShares {
   private final List<FairShares> lasting;
   private final Map<Resource, LogThrottle> nearlyFull = new EnumMap<>(Resource.class);
   private final BackPressure backPressure = new BackPressure();
+  private final ClientTraffic traffic = new ClientTraffic();
   private final AtomicLong connections = new AtomicLong();
 
   public ClientShares(MemoryLedger ledger, IntSupplier maxConnections) {
@@ -121,6 +122,10 @@ public final class ClientShares {
 
   public BackPressure backPressure() {
     return backPressure;
+  }
+
+  public ClientTraffic traffic() {
+    return traffic;
   }
 
   /** Returns the {@link Holder} for a new connection. The address is empty for a Unix socket. */
@@ -227,7 +232,7 @@ public final class ClientShares {
     return false;
   }
 
-  /** Logs nearly exhausted resources and recent rejections. */
+  /** Logs nearly exhausted resources and recent rejections, and advances {@link #traffic}. */
   public void check(long nowNs) {
     nearlyFull.forEach(
         (resource, throttle) -> {
@@ -245,5 +250,6 @@ public final class ClientShares {
           }
         });
     backPressure.log(nowNs);
+    traffic.tick(nowNs);
   }
 }

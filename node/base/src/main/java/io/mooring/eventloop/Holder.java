@@ -33,6 +33,9 @@ public final class Holder implements BackPressure.Client {
   /** The last result of {@link #as}, cached for later calls on the same connection. */
   private volatile @Nullable Holder lastLogin;
 
+  /** A cache that any thread may replace; {@link ClientTraffic} validates it before each use. */
+  private ClientTraffic.@Nullable Counters counters;
+
   Holder(
       @Nullable ClientShares shares,
       String address,
@@ -117,10 +120,33 @@ public final class Holder implements BackPressure.Client {
     }
   }
 
+  /** Counts a request and the size of its message or body. */
+  public void countRequest(long bytes) {
+    if (shares != null) {
+      ClientTraffic.Counters own = counters(shares);
+      own.requests++;
+      own.receivedBytes += bytes;
+    }
+  }
+
+  /** Counts response bytes. */
+  public void countSent(long bytes) {
+    if (shares != null) {
+      counters(shares).sentBytes += bytes;
+    }
+  }
+
+  private ClientTraffic.Counters counters(ClientShares member) {
+    ClientTraffic.Counters own = member.traffic().countersOf(user, address, counters);
+    counters = own;
+    return own;
+  }
+
   /** Records a rejection of this client's request, for the metrics and the server log. */
   public void refused(BackPressure.Reason reason) {
     if (shares != null) {
       shares.backPressure().record(reason, this);
+      counters(shares).rejections++;
     }
   }
 
@@ -162,6 +188,9 @@ public final class Holder implements BackPressure.Client {
 
   @Override
   public String toString() {
+    if (shares == null) {
+      return "this member";
+    }
     if (!namespace.isEmpty()) {
       return userAtAddress() + " in namespace " + namespace;
     }

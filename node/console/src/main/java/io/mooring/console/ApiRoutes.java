@@ -17,16 +17,19 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The routes under {@code /console/api/}. One instance per client event loop. */
-final class ApiRoutes extends JsonApi {
+/** Internal JSON routes under a path, such as {@code /console/api/}. One per client loop. */
+class ApiRoutes extends JsonApi {
 
   static final String PREFIX = Console.PATH + "api/";
 
   /** Fits two base64-encoded keys of the default maximum size. */
   private static final int MAX_BODY_BYTES = 4 << 20;
 
-  ApiRoutes(HttpPipeline.Parts pipeline) {
-    super("console", pipeline.uncounted());
+  private final String prefix;
+
+  ApiRoutes(String name, String prefix, HttpPipeline.Parts pipeline) {
+    super(name, pipeline.uncounted());
+    this.prefix = prefix;
   }
 
   /**
@@ -49,7 +52,7 @@ final class ApiRoutes extends JsonApi {
    * Adds a route that requires no authentication by default, and whose response need not be JSON.
    */
   RouteTable.Route add(String method, String path, Function<ApiCall, Future<HttpReply>> handler) {
-    return routes().add(method, PREFIX + path, exchange -> handler.apply(callOf(exchange)));
+    return routes().add(method, prefix + path, exchange -> handler.apply(callOf(exchange)));
   }
 
   private static ApiCall callOf(Exchange exchange) {
@@ -65,7 +68,7 @@ final class ApiRoutes extends JsonApi {
   public HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods) {
     String known =
         routes().all().stream()
-            .map(route -> route.method() + " " + route.pattern().substring(PREFIX.length()))
+            .map(route -> route.method() + " " + route.pattern().substring(prefix.length()))
             .sorted()
             .collect(Collectors.joining(", "));
     return refusal(

@@ -24,6 +24,7 @@ public final class ClusterParts {
   private final Inquiries inquiries;
   private final long memberId;
   private final ServiceWatchers watchers;
+  private final BusiestClients clients;
   private final MemberLinks links;
   private final Expiries expiries;
   private final HeldLeases heldLeases;
@@ -39,6 +40,7 @@ public final class ClusterParts {
       MemberFigures figures,
       MemberActivity activity,
       ServiceWatchers watchers,
+      BusiestClients clients,
       MaintenanceService maintenance,
       Consensus consensus,
       LeaseExpiry leases) {
@@ -46,11 +48,13 @@ public final class ClusterParts {
     this.inquiries = inquiries;
     this.memberId = figures.member().memberId();
     this.watchers = watchers;
+    this.clients = clients;
     this.links = figures.links();
     this.heldLeases = new HeldLeases(inquiries, consensus, leases);
     figures.addTo(inquiries);
     activity.addTo(inquiries);
     watchers.addTo(inquiries);
+    clients.addTopic();
     LeaderRoutes.answer(inquiries, maintenance);
   }
 
@@ -88,6 +92,10 @@ public final class ClusterParts {
 
   ServiceWatchers watchers() {
     return watchers;
+  }
+
+  BusiestClients clients() {
+    return clients;
   }
 
   MemberLinks links() {

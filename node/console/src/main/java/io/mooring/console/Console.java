@@ -39,7 +39,8 @@ public final class Console {
       ClusterParts cluster,
       CatalogueService catalogue,
       CatalogueRoutes catalogueRoutes,
-      DnsRoutes dns) {
+      DnsRoutes dns,
+      Diagnostics diagnostics) {
 
     AccessControl access() {
       return services.access();
@@ -73,7 +74,8 @@ public final class Console {
   }
 
   private ApiRoutes routes() {
-    ApiRoutes routes = new ApiRoutes(pipeline);
+    ApiRoutes routes = new ApiRoutes("console", ApiRoutes.PREFIX, pipeline);
+    parts.diagnostics().addTo(routes);
     new SessionRoutes(parts).addTo(routes);
     new MemberRoutes(parts).addTo(routes);
     new LeaderRoutes(parts).addTo(routes);

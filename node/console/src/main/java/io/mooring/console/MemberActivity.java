@@ -95,7 +95,8 @@ public final class MemberActivity {
               .put("seconds", request.tookNs() / 1e9)
               .put("cause", request.cause().name())
               .put("stages", request.stages())
-              .put("ending", request.ending()));
+              .put("ending", request.ending())
+              .put("client", request.client()));
     }
     return requests;
   }

@@ -9,7 +9,8 @@ import io.mooring.raft.WriteTimes;
  * @param subject its keys, escaped and shortened; may be empty
  * @param bytes size of a write, or of the reply to a read
  * @param stages the time of each stage, in words
- * @param ending {@code answered}, or why it was refused or has failed
+ * @param ending {@code succeeded}, or why it was rejected or failed
+ * @param client the user and address, on one line
  */
 public record SlowRequest(
     String kind,
@@ -18,7 +19,8 @@ public record SlowRequest(
     long tookNs,
     Cause cause,
     String stages,
-    String ending) {
+    String ending,
+    String client) {
 
   /** The stage that took the most time. */
   public enum Cause {

@@ -6,12 +6,14 @@ import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.eventloop.Holder;
 import io.mooring.machine.Outcome;
 import io.mooring.raft.WriteTimes;
 import io.mooring.read.ReplyBuffer;
 import io.vertx.core.AsyncResult;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +27,8 @@ public final class SlowRequests {
 
   /** Longer keys are cut off in the log. */
   private static final int MAX_KEY_BYTES = 128;
+
+  private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
   private final long requestNs;
   private final long readNs;
@@ -52,7 +56,8 @@ public final class SlowRequests {
   }
 
   /** Logs a write if it was slow. */
-  public void write(Command command, long tookNs, WriteTimes times, AsyncResult<Outcome> result) {
+  public void write(
+      Holder client, Command command, long tookNs, WriteTimes times, AsyncResult<Outcome> result) {
     if (tookNs > requestNs) {
       WireError refusal = result.succeeded() ? result.result().refusal() : null;
       SlowRequest slow =
@@ -63,7 +68,8 @@ public final class SlowRequests {
               tookNs,
               SlowRequest.Cause.ofWrite(tookNs, times),
               times.describe(tookNs),
-              refusal == null ? ending(result) : "refused: " + refusal.text());
+              refusal == null ? ending(result) : "refused: " + refusal.text(),
+              nameOf(client));
       report(slow);
     }
   }
@@ -75,16 +81,26 @@ public final class SlowRequests {
    * @param readingNs the part of it after a current view was there
    */
   public void range(
-      RangeRequest request, long tookNs, long readingNs, AsyncResult<ReplyBuffer> reply) {
+      Holder client,
+      RangeRequest request,
+      long tookNs,
+      long readingNs,
+      AsyncResult<ReplyBuffer> reply) {
     if (isSlow(tookNs, readingNs)) {
-      read("RANGE", keys(request.getKey(), request.getRangeEnd()), tookNs, readingNs, reply);
+      read(
+          client, "RANGE", keys(request.getKey(), request.getRangeEnd()), tookNs, readingNs, reply);
     }
   }
 
   /** Logs a transaction that only reads if it was slow. The times are those of a range. */
-  public void txn(TxnRequest request, long tookNs, long readingNs, AsyncResult<ReplyBuffer> reply) {
+  public void txn(
+      Holder client,
+      TxnRequest request,
+      long tookNs,
+      long readingNs,
+      AsyncResult<ReplyBuffer> reply) {
     if (isSlow(tookNs, readingNs)) {
-      read("read-only TXN", operations(request), tookNs, readingNs, reply);
+      read(client, "read-only TXN", operations(request), tookNs, readingNs, reply);
     }
   }
 
@@ -93,7 +109,12 @@ public final class SlowRequests {
   }
 
   private void read(
-      String kind, String what, long tookNs, long readingNs, AsyncResult<ReplyBuffer> reply) {
+      Holder client,
+      String kind,
+      String what,
+      long tookNs,
+      long readingNs,
+      AsyncResult<ReplyBuffer> reply) {
     long waitingNs = tookNs - readingNs;
     report(
         new SlowRequest(
@@ -103,19 +124,26 @@ public final class SlowRequests {
             tookNs,
             waitingNs > readingNs ? SlowRequest.Cause.READ_INDEX : SlowRequest.Cause.READING,
             ms(waitingNs) + " ms waiting for the read index, " + ms(readingNs) + " ms reading",
-            ending(reply)));
+            ending(reply),
+            nameOf(client)));
   }
 
   private void report(SlowRequest slow) {
     LOG.warn(
-        "slow {} took {} ms: {}; {} bytes{}, {}",
+        "slow {} took {} ms: {}; {} bytes{}, {}; from {}",
         slow.kind(),
         ms(slow.tookNs()),
         slow.stages(),
         slow.bytes(),
         slow.subject().isEmpty() ? "" : ", " + slow.subject(),
-        slow.ending());
+        slow.ending(),
+        slow.client());
     listener.accept(slow);
+  }
+
+  /** User names may contain line breaks. */
+  private static String nameOf(Holder client) {
+    return CONTROL.matcher(client.toString()).replaceAll("?");
   }
 
   private static String ending(AsyncResult<?> result) {

@@ -139,7 +139,7 @@ public final class KvService {
             reply -> {
               long nowNs = context.loop().nowNs();
               stats.readOnlyTxns().record(reply.succeeded(), nowNs - beganNs);
-              stats.slow().txn(request, nowNs - beganNs, nowNs - readNs, reply);
+              stats.slow().txn(context.holder(), request, nowNs - beganNs, nowNs - readNs, reply);
             });
   }
 
@@ -186,7 +186,7 @@ public final class KvService {
               long nowNs = context.loop().nowNs();
               stats.scans().record(reply.succeeded(), nowNs - readNs);
               stats.rangeRequests().record(reply.succeeded(), nowNs - beganNs);
-              stats.slow().range(request, nowNs - beganNs, nowNs - readNs, reply);
+              stats.slow().range(context.holder(), request, nowNs - beganNs, nowNs - readNs, reply);
             });
   }
 

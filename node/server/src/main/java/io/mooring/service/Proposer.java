@@ -191,7 +191,7 @@ public final class Proposer {
       boolean success = result.succeeded() && result.result().refusal() == null;
       long tookNs = call.loop().nowNs() - beganNs;
       stats.writes(command.getBodyCase()).record(success, tookNs);
-      stats.slow().write(command, tookNs, this, result);
+      stats.slow().write(call.holder(), command, tookNs, this, result);
       return outcomeOf(call, result);
     }
   }

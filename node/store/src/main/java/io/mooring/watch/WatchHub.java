@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -410,6 +411,16 @@ public final class WatchHub implements EventSink {
   /** The client loop that the hub belongs to. */
   public Loop loop() {
     return loop;
+  }
+
+  /** Visits each client stream that has watchers, with their number. Call it on the hub's loop. */
+  public void forEachClient(ObjIntConsumer<WatchClient> visitor) {
+    for (WatchSession session : sessions) {
+      WatchClient client = session.client();
+      if (client != null && session.watcherCount() > 0) {
+        visitor.accept(client, session.watcherCount());
+      }
+    }
   }
 
   Set<WatchSession> sessions() {

@@ -126,7 +126,7 @@ final class ChangeStream {
       append(lines, mark("reset", view));
       cursor.skipTo(view);
     }
-    response.write(lines);
+    write(lines);
     planProgress();
     schedule();
   }
@@ -177,8 +177,13 @@ final class ChangeStream {
       append(lines, mark("progress", view).put("revision", Math.max(knownUpTo, view.revision())));
     }
     if (lines.length() > 0) {
-      response.write(lines);
+      write(lines);
     }
+  }
+
+  private void write(Buffer lines) {
+    context.holder().countSent(lines.length());
+    response.write(lines);
   }
 
   /** Encodes changes as JSON lines until there are enough for one write. */

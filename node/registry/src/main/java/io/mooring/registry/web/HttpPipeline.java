@@ -132,6 +132,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     HttpTraffic.Interest interest = HttpTraffic.Interest.NONE;
     private String user = "";
     private Holder holder;
+    private boolean counted;
     private boolean replied;
 
     private Call(RoutingContext routing) {
@@ -228,12 +229,21 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       deadline.cancel();
       onDisconnect = whenDisconnected;
       heldNs = parts.loop.nowNs();
+      countRequest();
       if (replied) {
         whenDisconnected.run(); // the deadline has passed, so don't wait
       } else if (request.response().closed()) {
         disconnected();
       } else {
         countAsWatcher();
+      }
+    }
+
+    /** Counts the request for its client once, as late as possible so that the user is known. */
+    private void countRequest() {
+      if (!counted) {
+        counted = true;
+        holder.countRequest(body == null ? 0 : body.receivedBytes());
       }
     }
 
@@ -315,6 +325,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       }
       replied = true;
       deadline.cancel();
+      countRequest();
       if (onDisconnect != null) {
         parts.traffic.remove(this);
       }
@@ -338,10 +349,11 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         reservation.close();
       } else if (ReplyWriter.isSmall(reply)) {
         ReplyWriter.writeAtOnce(request.response(), reply);
+        holder.countSent(reply.sizeBytes());
         reservation.close();
       } else {
-        ReplyWriter large = new ReplyWriter(parts, request, reply, reservation);
-        if (!large.tryReserve(holder)) {
+        ReplyWriter large = new ReplyWriter(parts, request, reply, reservation, holder);
+        if (!large.tryReserve()) {
           holder.refused(BackPressure.Reason.HTTP_MEMORY);
           return false;
         }

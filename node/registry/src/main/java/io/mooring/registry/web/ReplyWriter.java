@@ -42,6 +42,7 @@ final class ReplyWriter {
   private final HttpServerResponse response;
   private final HttpReply reply;
   private final HttpMemory.Reservation reservation;
+  private final Holder client;
 
   private int sliceBytes = HttpMemory.FREE_BYTES;
   private long reservedPageBytes;
@@ -59,7 +60,9 @@ final class ReplyWriter {
       HttpPipeline.Parts pipeline,
       HttpServerRequest request,
       HttpReply reply,
-      HttpMemory.Reservation reservation) {
+      HttpMemory.Reservation reservation,
+      Holder client) {
+    this.client = client;
     this.loop = pipeline.loop();
     this.slowReaders = pipeline.slowReaders();
     this.request = request;
@@ -91,7 +94,7 @@ final class ReplyWriter {
   }
 
   /** Charges the response to the memory budget. Returns false if it does not fit. */
-  boolean tryReserve(Holder client) {
+  boolean tryReserve() {
     if (!reservation.tryRetain(client, reply.body())
         || (reply.pages() != null && !reservePage(PAGE_BYTES))) {
       return false;
@@ -128,6 +131,7 @@ final class ReplyWriter {
       }
       Buffer slice = nextSlice();
       bytesSinceProgress += slice.length();
+      client.countSent(slice.length());
       boolean last = nextPart == parts.size();
       HttpReply.Pages pages = reply.pages();
       if (last && pages == null) {

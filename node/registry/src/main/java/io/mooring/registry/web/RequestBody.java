@@ -61,6 +61,10 @@ final class RequestBody {
     return read.future();
   }
 
+  int receivedBytes() {
+    return received.length();
+  }
+
   private void append(Buffer part) {
     if (received.length() + part.length() > maxBytes) {
       refuse(api.tooLarge(maxBytes));

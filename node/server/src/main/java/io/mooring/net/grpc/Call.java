@@ -58,6 +58,9 @@ public abstract class Call<Q extends Message> implements Origin {
   /** What {@link DecodedRequests} counts for the requests that the service still has. */
   private long requestBytes;
 
+  /** Request bytes not yet counted for the client, whose user is known only after decoding. */
+  private long uncountedBytes;
+
   private Loop.@Nullable Timer deadlineTimer;
 
   /**
@@ -181,6 +184,7 @@ public abstract class Call<Q extends Message> implements Origin {
     if (closed) {
       return;
     }
+    uncountedBytes += bytes.length;
     Q decoded;
     try {
       stats.messageReceived();
@@ -200,6 +204,15 @@ public abstract class Call<Q extends Message> implements Origin {
     } catch (RuntimeException defect) {
       finishAfter(defect);
     }
+    if (route.bidi() != null) {
+      countRequest();
+    }
+  }
+
+  /** Counts each message of a bidirectional stream as a request, and any other call as one. */
+  private void countRequest() {
+    holder.countRequest(uncountedBytes);
+    uncountedBytes = 0;
   }
 
   /** Returns the memory of the requests so far, which the service no longer needs. */
@@ -296,6 +309,7 @@ public abstract class Call<Q extends Message> implements Origin {
       stats.messageSent();
     }
     calls.stats().bytesSent(part.size());
+    holder.countSent(part.size());
     Future<Void> written = send(() -> transport.writePart(part.bytes(), messageBytes));
     closeWhenWritten(part, written, null);
     if (written.failed()) {
@@ -370,6 +384,7 @@ public abstract class Call<Q extends Message> implements Origin {
   private void countSent(ReplyBuffer reply) {
     stats.messageSent();
     calls.stats().bytesSent(reply.size());
+    holder.countSent(reply.size());
   }
 
   /** Watches a reply that occupies memory until the client has taken it. */
@@ -417,6 +432,9 @@ public abstract class Call<Q extends Message> implements Origin {
       calls.leaderGate().cancel(held);
     }
     stats.callHandled(status);
+    if (route.bidi() == null) {
+      countRequest();
+    }
     if (calls.stats().timed()) {
       stats.callTook(calls.loop().nowNs() - beganNs);
     }

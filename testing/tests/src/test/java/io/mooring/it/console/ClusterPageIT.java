@@ -108,12 +108,17 @@ class ClusterPageIT {
       browser.logIn("ann");
       browser.awaitText(".member-card.down", stopped, "Unreachable");
       browser.awaitText("main", "No metrics from " + stopped, "Requires the root role");
-      assertThat(browser.text("main")).doesNotContain("secret", "Make leader", "Download backup");
+      assertThat(browser.text("main"))
+          .doesNotContain("secret", "Busiest clients", "Make leader", "Download backup");
 
       browser.script("sessionStorage.clear()");
       browser.open(url.toString(), "cluster");
       browser.logIn("root");
-      browser.awaitText(".slow-requests", "PUT", "/secret/" + MARKUP);
+      browser.awaitText(
+          ".slow-requests", "PUT", "/secret/" + MARKUP, "from user root at 127.0.0.1");
+      browser.press("Requests");
+      browser.awaitText(
+          "mc-busiest-clients", "root", "127.0.0.1", "Member " + stopped + " did not respond");
       // It waits for no leader and sorts many keys, so the reading is most of its time.
       JsonObject smallRead =
           JsonClient.key("/many/")

@@ -9,6 +9,7 @@ import { notice, pageHeader } from '../ui/parts.js';
 import { downloadBackup, moveLeader } from './cluster/actions.js';
 import { show } from '../ui/stale.js';
 import { activityCards } from './cluster/activity.js';
+import './cluster/clients.js';
 import { enginesCard } from './cluster/engines.js';
 import { memberCards } from './cluster/members.js';
 import { snapshotsCard, termsCard } from './cluster/raft.js';
@@ -82,6 +83,7 @@ class ClusterPage extends Page {
       })}
       ${enginesCard(cluster, selected)}
       <div class="grid">${termsCard(cluster)} ${snapshotsCard(cluster)}</div>
+      ${session.root ? html`<mc-busiest-clients></mc-busiest-clients>` : nothing}
       ${activityCards(cluster, this.#activities, selected)}
     `;
   }

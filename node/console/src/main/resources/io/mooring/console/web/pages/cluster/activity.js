@@ -149,7 +149,7 @@ function slowRequests(requests) {
             cell: (request) =>
               html`<strong>${request.kind}</strong> <span class="mono">${request.subject}</span>
                 <div class="muted detail">
-                  ${request.stages}; ${size(request.size)}, ${request.ending}
+                  ${request.stages}; ${size(request.size)}, ${request.ending}${request.client ? `; from ${request.client}` : ''}
                 </div>`,
           },
           { title: 'Duration', numeric: true, cell: (request) => latency(request.seconds) },

@@ -1,0 +1,89 @@
+package io.mooring.cli.inspect;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.base.StartException;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.MemberHttp;
+import io.mooring.cli.command.SafeText;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.HttpURLConnection;
+import java.util.function.Consumer;
+
+/** Calls the diagnostics routes of the first endpoint that responds. Blocks. */
+final class DiagnosticsHttp {
+
+  private static final String UNSUPPORTED =
+      "the server does not support this command; it may be etcd or an older Mooring release";
+
+  private DiagnosticsHttp() {}
+
+  /**
+   * Returns a route's result. The response has one JSON object per line: any number of {@code
+   * progress} reports, followed by the result or an {@code error}.
+   *
+   * @throws StartException if the request fails
+   */
+  static JsonObject call(
+      RemoteCluster cluster,
+      Invocation invocation,
+      String route,
+      JsonObject arguments,
+      Consumer<JsonObject> onProgress) {
+    HttpURLConnection response;
+    try {
+      response =
+          MemberHttp.call(
+              cluster,
+              "/diagnostics/" + route,
+              arguments,
+              cluster.transport().timeout(),
+              url -> invocation.printError(url + " did not respond"));
+      if (response.getResponseCode() != HttpURLConnection.HTTP_OK) {
+        throw new StartException(reason(MemberHttp.read(response), cluster));
+      }
+    } catch (IOException e) {
+      String endpoints = String.join(", ", cluster.endpoints());
+      throw new StartException("no member is reachable at " + endpoints + ": " + e.getMessage());
+    }
+    try (BufferedReader lines =
+        new BufferedReader(new InputStreamReader(response.getInputStream(), UTF_8))) {
+      for (String line; (line = lines.readLine()) != null; ) {
+        JsonObject object = new JsonObject(line);
+        if (object.getValue("progress") instanceof JsonObject progress) {
+          onProgress.accept(progress);
+        } else if (object.getValue("error") instanceof JsonObject error) {
+          throw new StartException(message(error.getString("message")));
+        } else {
+          return object;
+        }
+      }
+      throw new IOException("the response ended early");
+    } catch (DecodeException e) {
+      throw new StartException(UNSUPPORTED);
+    } catch (IOException e) {
+      throw new StartException(
+          response.getURL().getAuthority() + " stopped responding: " + e.getMessage());
+    }
+  }
+
+  private static String reason(MemberHttp.Answer error, RemoteCluster cluster) {
+    String message = error.body().getValue("message") instanceof String text ? text : "";
+    if (error.status() == HttpURLConnection.HTTP_UNAUTHORIZED && cluster.login() == null) {
+      return "this command requires --user and a password; it does not accept client certificates"
+          + " as credentials";
+    }
+    return message.isEmpty() || error.status() == HttpURLConnection.HTTP_NOT_FOUND
+        ? UNSUPPORTED
+        : message(message);
+  }
+
+  private static String message(String text) {
+    return SafeText.message(text.replaceFirst("^(mooring|etcdserver): ", ""));
+  }
+}

@@ -1,0 +1,96 @@
+package io.mooring.cli.inspect;
+
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.MemberText;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.Table;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.command.Values;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+/** The command {@code mooring top}. */
+@CommandLine.Command(
+    name = "top",
+    description = {
+      "Show the busiest clients of the cluster, by user and address.",
+      "",
+      "Rates are averages over the last 10 to 20 seconds, across all members and APIs except DNS."
+          + " RECEIVED is what the cluster received from the client, and SENT is what it sent."
+          + " Requires the root role. Exits with 1 if a member did not report its clients."
+    })
+public final class TopCommand extends ClientCommand {
+
+  @Option(
+      names = "--sort",
+      order = 10,
+      paramLabel = "COLUMN",
+      description = "Sort by bytes, requests, watchers or rejections (default: bytes)")
+  private String sort = "bytes";
+
+  @Option(
+      names = "--limit",
+      order = 11,
+      paramLabel = "N",
+      description = "Maximum number of clients to show, up to 1000 (default: 20)")
+  private String limit = "20";
+
+  @Override
+  protected boolean printsTable() {
+    return true;
+  }
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    if (!sort.matches("bytes|requests|watchers|rejections")) {
+      throw UsageException.invalid("sort", sort, "must be bytes, requests, watchers or rejections");
+    }
+    JsonObject query = JsonObject.of("sort", sort, "limit", Values.number("limit", limit, 1, 1000));
+    JsonObject result = DiagnosticsHttp.call(cluster, invocation, "clients", query, none -> {});
+
+    Table table =
+        new Table(
+            "USER", "ADDRESS", "REQUESTS/S", "RECEIVED/S", "SENT/S", "WATCHERS", "REJECTIONS/S");
+    JsonArray clients = result.getJsonArray("clients");
+    for (int i = 0; i < clients.size(); i++) {
+      if (json()) {
+        invocation.out().println(SafeText.json(clients.getJsonObject(i)));
+      } else {
+        table.add(row(clients.getJsonObject(i)));
+      }
+    }
+    if (!json()) {
+      invocation.out().print(table);
+    }
+
+    JsonArray missing = result.getJsonArray("missing");
+    for (int i = 0; i < missing.size(); i++) {
+      JsonObject member = missing.getJsonObject(i);
+      invocation.printError(
+          "member %s %s, so its clients are not included"
+              .formatted(SafeText.of(member.getString("member")), member.getString("reason")));
+    }
+    return missing.isEmpty() ? 0 : 1;
+  }
+
+  private static List<String> row(JsonObject client) {
+    return List.of(
+        client.getString("user"),
+        client.getString("address"),
+        rate(client.getDouble("requests_per_second")),
+        MemberText.scaledSize(client.getLong("received_bytes_per_second")),
+        MemberText.scaledSize(client.getLong("sent_bytes_per_second")),
+        Long.toString(client.getLong("watchers")),
+        rate(client.getDouble("rejections_per_second")));
+  }
+
+  private static String rate(double perSecond) {
+    return perSecond == 0 ? "0" : String.format(Locale.ROOT, "%.1f", perSecond);
+  }
+}

@@ -1,0 +1,240 @@
+package io.mooring.console;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.eventloop.ClientTraffic;
+import io.mooring.eventloop.ClientTraffic.Client;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.auth.Access.Need;
+import io.mooring.read.ReaderPool;
+import io.mooring.registry.web.Arguments;
+import io.mooring.registry.web.HttpTraffic;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.inquiry.Inquiries;
+import io.mooring.watch.WatchHub;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * Lists the busiest clients of the cluster. Each member reports its own busiest clients, and the
+ * member that received the request adds them up. Thread-safe.
+ */
+public final class BusiestClients {
+
+  private static final String TOPIC = "clients";
+  private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
+  private static final int DEFAULT_CLIENTS = 20;
+
+  /** The most clients in a member's report, and in a response. */
+  private static final int MAX_CLIENTS = 1_000;
+
+  private static final Map<String, ToDoubleFunction<Load>> SORT_KEYS =
+      Map.of(
+          "bytes", load -> load.receivedBytes + load.sentBytes,
+          "requests", Load::requests,
+          "watchers", Load::watchers,
+          "rejections", Load::rejections);
+
+  /** A client's open watchers, and its rates per second. */
+  private record Load(
+      double requests, double receivedBytes, double sentBytes, long watchers, double rejections) {
+
+    static Load ofWatchers(long count) {
+      return new Load(0, 0, 0, count, 0);
+    }
+
+    static Load of(ClientTraffic.Totals totals, double seconds) {
+      return new Load(
+          totals.requests() / seconds,
+          totals.receivedBytes() / seconds,
+          totals.sentBytes() / seconds,
+          0,
+          totals.rejections() / seconds);
+    }
+
+    static Load of(JsonObject row) {
+      return new Load(
+          row.getDouble("requests_per_second"),
+          row.getDouble("received_bytes_per_second"),
+          row.getDouble("sent_bytes_per_second"),
+          row.getLong("watchers"),
+          row.getDouble("rejections_per_second"));
+    }
+
+    Load plus(Load other) {
+      return new Load(
+          requests + other.requests,
+          receivedBytes + other.receivedBytes,
+          sentBytes + other.sentBytes,
+          watchers + other.watchers,
+          rejections + other.rejections);
+    }
+
+    JsonObject toJson(Client client) {
+      return JsonObject.of("user", client.user(), "address", client.address())
+          .put("requests_per_second", rounded(requests))
+          .put("received_bytes_per_second", rounded(receivedBytes))
+          .put("sent_bytes_per_second", rounded(sentBytes))
+          .put("watchers", watchers)
+          .put("rejections_per_second", rounded(rejections));
+    }
+
+    private static double rounded(double rate) {
+      return Math.rint(100 * rate) / 100;
+    }
+  }
+
+  private final Inquiries inquiries;
+  private final ClientTraffic traffic;
+  private final List<WatchHub> hubs;
+  private final HttpTraffic http;
+  private final ReaderPool readers;
+
+  /**
+   * Creates the list.
+   *
+   * @param hubs one for each client loop; hubs may be added later
+   */
+  public BusiestClients(
+      Inquiries inquiries,
+      ClientTraffic traffic,
+      List<WatchHub> hubs,
+      HttpTraffic http,
+      ReaderPool readers) {
+    this.inquiries = inquiries;
+    this.traffic = traffic;
+    this.hubs = hubs;
+    this.http = http;
+    this.readers = readers;
+  }
+
+  /** Responds to the queries of other members from now on. */
+  void addTopic() {
+    inquiries.answer(
+        TOPIC, Need.ROOT, (context, query) -> ofMember(context.loop(), query.getString("sort")));
+  }
+
+  /**
+   * Returns the busiest {@code clients}, and the members that are {@code missing} from the sums.
+   */
+  Future<JsonObject> ofCluster(CallContext call, Arguments arguments, List<Member> members) {
+    String sort = arguments.text("sort", "bytes");
+    Comparator<Map.Entry<Client, Load>> order = order(sort);
+    long limit = arguments.number("limit", 1, MAX_CLIENTS, DEFAULT_CLIENTS);
+    CallContext context = call.derive(call.loop().nowNs() + TIMEOUT_NS, call.credentials());
+    List<Future<JsonObject>> reports =
+        members.stream()
+            .map(it -> inquiries.ask(context, it.getID(), TOPIC, JsonObject.of("sort", sort)))
+            .toList();
+    return Future.join(reports)
+        .otherwiseEmpty()
+        .map(
+            done -> {
+              Map<Client, Load> loads = new HashMap<>();
+              JsonArray missing = new JsonArray();
+              for (int i = 0; i < members.size(); i++) {
+                if (reports.get(i).succeeded()) {
+                  add(reports.get(i).result(), loads);
+                } else {
+                  missing.add(missing(members.get(i), reports.get(i).cause()));
+                }
+              }
+              return busiest(loads, order, limit).put("missing", missing);
+            });
+  }
+
+  private static void add(JsonObject report, Map<Client, Load> loads) {
+    JsonArray rows = report.getJsonArray("clients");
+    for (int i = 0; i < rows.size(); i++) {
+      JsonObject row = rows.getJsonObject(i);
+      Client client = new Client(row.getString("user"), row.getString("address"));
+      loads.merge(client, Load.of(row), Load::plus);
+    }
+  }
+
+  private static JsonObject missing(Member member, Throwable cause) {
+    Code code = cause instanceof EtcdException known ? known.error().code() : Code.UNKNOWN;
+    String reason =
+        switch (code) {
+          case UNIMPLEMENTED -> "runs an older release";
+          case UNAVAILABLE, DEADLINE_EXCEEDED -> "did not respond";
+          default -> "failed (" + cause.getMessage() + ")";
+        };
+    String id = Long.toHexString(member.getID());
+    return JsonObject.of(
+        "member", member.getName().isEmpty() ? id : member.getName(), "reason", reason);
+  }
+
+  private Future<JsonObject> ofMember(Loop loop, String sort) {
+    Comparator<Map.Entry<Client, Load>> order = order(sort);
+    List<Future<Map<Client, Load>>> watchers =
+        hubs.stream().map(hub -> watchersOf(hub, loop)).toList();
+    return Future.all(watchers)
+        .compose(
+            all ->
+                readers.submit(
+                    loop,
+                    () -> busiest(loads(all.list()), order, MAX_CLIENTS),
+                    EtcdError.TOO_MANY_REQUESTS));
+  }
+
+  private static Future<Map<Client, Load>> watchersOf(WatchHub hub, Loop caller) {
+    Promise<Map<Client, Load>> counted = caller.promise();
+    hub.loop()
+        .execute(
+            () -> {
+              Map<Client, Load> loads = new HashMap<>();
+              hub.forEachClient(
+                  (it, count) ->
+                      loads.merge(
+                          new Client(it.user(), it.address()), Load.ofWatchers(count), Load::plus));
+              counted.complete(loads);
+            });
+    return counted.future();
+  }
+
+  private Map<Client, Load> loads(List<Map<Client, Load>> watchersByHub) {
+    ClientTraffic.Report report = traffic.report();
+    double seconds = Math.max(1, report.durationNs() / 1e9);
+    Map<Client, Load> loads = new HashMap<>();
+    report.clients().forEach((client, totals) -> loads.put(client, Load.of(totals, seconds)));
+    for (Map<Client, Load> watchers : watchersByHub) {
+      watchers.forEach((client, load) -> loads.merge(client, load, Load::plus));
+    }
+    http.watchers()
+        .forEach(
+            it -> loads.merge(new Client(it.user(), it.address()), Load.ofWatchers(1), Load::plus));
+    return loads;
+  }
+
+  private static Comparator<Map.Entry<Client, Load>> order(String sort) {
+    ToDoubleFunction<Load> key = SORT_KEYS.get(sort);
+    if (key == null) {
+      throw Arguments.invalid("sort must be bytes, requests, watchers or rejections");
+    }
+    return Map.Entry.<Client, Load>comparingByValue(
+            Comparator.comparingDouble(key).thenComparingDouble(Load::requests).reversed())
+        .thenComparing(entry -> entry.getKey().user())
+        .thenComparing(entry -> entry.getKey().address());
+  }
+
+  private static JsonObject busiest(
+      Map<Client, Load> loads, Comparator<Map.Entry<Client, Load>> order, long limit) {
+    JsonArray rows = new JsonArray();
+    loads.entrySet().stream()
+        .sorted(order)
+        .limit(limit)
+        .forEach(entry -> rows.add(entry.getValue().toJson(entry.getKey())));
+    return JsonObject.of("clients", rows);
+  }
+}

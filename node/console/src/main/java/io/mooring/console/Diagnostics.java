@@ -1,0 +1,61 @@
+package io.mooring.console;
+
+import io.mooring.api.error.WireError;
+import io.mooring.machine.auth.Access.Need;
+import io.mooring.raft.Consensus;
+import io.mooring.registry.web.HttpErrors;
+import io.mooring.registry.web.HttpPipeline;
+import io.mooring.registry.web.Login;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.Router;
+import java.util.function.Supplier;
+
+/**
+ * The routes that the console shares with the command line. The command line calls them under
+ * {@code /diagnostics/}, which is served even if the console is disabled. That path also accepts a
+ * password, because a member without a leader cannot issue tokens. One instance per client loop.
+ */
+public final class Diagnostics {
+
+  private static final String PREFIX = "/diagnostics/";
+
+  private final Consensus consensus;
+  private final Supplier<ClusterParts> cluster;
+
+  /** Creates the routes; {@code cluster} is not called before the first request. */
+  public Diagnostics(Consensus consensus, Supplier<ClusterParts> cluster) {
+    this.consensus = consensus;
+    this.cluster = cluster;
+  }
+
+  /** Adds the routes for the command line. */
+  public void addTo(Router router, HttpPipeline.Parts pipeline) {
+    ApiRoutes api =
+        new ApiRoutes("diagnostics API", PREFIX, pipeline) {
+          @Override
+          public Login login(HttpServerRequest request) {
+            Login password = Login.basic(request.getHeader(HttpHeaders.AUTHORIZATION));
+            return password.isNone() ? super.login(request) : password;
+          }
+
+          @Override
+          protected int statusOf(WireError error) {
+            return HttpErrors.status(error);
+          }
+        };
+    addTo(api);
+    router.route(PREFIX + "*").useNormalizedPath(false).handler(api::handle);
+  }
+
+  void addTo(ApiRoutes api) {
+    api.post(
+        "clients",
+        Need.ROOT,
+        call ->
+            cluster
+                .get()
+                .clients()
+                .ofCluster(call.context(), call.arguments(), consensus.view().members().list()));
+  }
+}

@@ -1,0 +1,83 @@
+import { html, nothing } from 'lit';
+import { post } from '../../lib/api.js';
+import { Element } from '../../lib/element.js';
+import { compact, count, size } from '../../lib/format.js';
+import { Query } from '../../lib/query.js';
+import { card, notice, segmented, table } from '../../ui/parts.js';
+import { show } from '../../ui/stale.js';
+import { quiet } from './raft.js';
+
+/**
+ * @typedef {object} Client
+ * @property {string} user
+ * @property {string} address
+ * @property {number} requests_per_second
+ * @property {number} received_bytes_per_second
+ * @property {number} sent_bytes_per_second
+ * @property {number} watchers
+ * @property {number} rejections_per_second
+ */
+/** @typedef {{clients: Client[], missing: {member: string, reason: string}[]}} Busiest */
+
+const REFRESH_MS = 3000;
+
+/** @type {[string, string][]} */
+const SORTS = [['bytes', 'Bytes'], ['requests', 'Requests'], ['watchers', 'Watchers'], ['rejections', 'Rejections']];
+
+/** The table of `mooring top`. Requires the root role. */
+class BusiestClients extends Element {
+  /** @type {Query<Busiest>} */
+  #busiest = new Query(this);
+  #sort = 'bytes';
+
+  connectedCallback() {
+    super.connectedCallback();
+    this.poll(REFRESH_MS, () => this.#busiest.refresh(this.#read));
+  }
+
+  /** @type {(signal: AbortSignal) => Promise<Busiest>} */
+  #read = (signal) => post('clients', { sort: this.#sort }, { signal });
+
+  /** @param {string} sort */
+  #sortBy(sort) {
+    this.#sort = sort;
+    this.#busiest.load(this.#read);
+    this.requestUpdate();
+  }
+
+  render() {
+    const actions = segmented('Sort by', SORTS, this.#sort, (sort) => this.#sortBy(sort));
+    return card(
+      { title: 'Busiest clients', hint: 'All members, last 10 to 20 seconds', actions, flush: true },
+      show(this.#busiest, ({ clients, missing }) => html`${missingNotice(missing)}${clientTable(clients)}`),
+    );
+  }
+}
+
+/** @param {Busiest['missing']} missing */
+function missingNotice(missing) {
+  if (missing.length === 0) return nothing;
+  const reasons = missing.map(({ member, reason }) => `Member ${member} ${reason}.`).join(' ');
+  return html`<div class="list-end">${notice('warn', 'Some clients are not included', reasons)}</div>`;
+}
+
+/** @param {Client[]} clients */
+function clientTable(clients) {
+  if (clients.length === 0) return quiet('check', 'No client traffic.');
+  return table({
+    label: 'Busiest clients',
+    rows: clients,
+    key: (client) => `${client.address} ${client.user}`,
+    columns: [
+      { title: 'User', cell: (client) => client.user || html`<span class="muted">Anonymous</span>` },
+      { title: 'Address', wide: true, cell: (client) => html`<span class="mono">${client.address || 'Unix socket'}</span>` },
+      { title: 'Requests/s', numeric: true, cell: (client) => compact(client.requests_per_second) },
+      { title: 'Received/s', numeric: true, cell: (client) => size(Math.round(client.received_bytes_per_second)) },
+      { title: 'Sent/s', numeric: true, cell: (client) => size(Math.round(client.sent_bytes_per_second)) },
+      { title: 'Watchers', numeric: true, cell: (client) => count(client.watchers) },
+      { title: 'Rejections/s', numeric: true, cell: (client) => compact(client.rejections_per_second) },
+    ],
+  });
+}
+
+customElements.define('mc-busiest-clients', BusiestClients);
