@@ -29,10 +29,10 @@ final class ReleaseCheck {
               + " (see docs/operate/upgrades.md)");
 
   /**
-   * The first frame for a sender of {@link #AMBIGUOUS_PROTOCOL}. It contains two bodies, a refusal
-   * and then an empty response, and protobuf keeps the last one that the reader knows. A supported
-   * release therefore reads a response to no request, which it ignores. An older one reads the
-   * refusal, logs its text and closes the stream.
+   * The first frame sent to a peer that announces {@link #AMBIGUOUS_PROTOCOL}. It contains two
+   * bodies, a rejection followed by an empty response, and protobuf keeps the last one that the
+   * reader knows. A supported release therefore reads a response that matches no request, and
+   * ignores it. An older release reads the rejection, logs its text and closes the stream.
    */
   static final PeerFrame REFUSAL_IF_TOO_OLD =
       PeerFrame.newBuilder()
