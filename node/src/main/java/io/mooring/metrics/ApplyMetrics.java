@@ -48,18 +48,18 @@ public final class ApplyMetrics {
     metrics.counter(
         "etcd_server_slow_apply_total",
         "Total number of requests that took longer than warning-apply-duration to apply.",
-        meter::slow);
+        meter.slow::sum);
     metrics.histogram(
         "mooring_engine_commit_duration_seconds",
         "Latency of storage engine commits, including time spent waiting for the backlog.",
         Registrar.SECONDS,
-        meter.commitNs());
+        meter.commitNs);
     metrics.histogram(
         "mooring_apply_turn_duration_seconds",
         "Duration of each apply thread iteration (entries, commits or maintenance), which blocks"
             + " later writes.",
         Registrar.SECONDS,
-        meter.turnNs());
+        meter.turnNs);
     compactions(metrics, meter);
   }
 
@@ -69,7 +69,7 @@ public final class ApplyMetrics {
         "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
         "Duration of compactions.",
         Registrar.AS_IS,
-        meter.compactionMs());
+        meter.compactionMs);
     metrics.gauge(
         "etcd_debugging_mvcc_db_compaction_last",
         "Unix time when the last compaction finished.",

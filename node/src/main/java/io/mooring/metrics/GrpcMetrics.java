@@ -23,14 +23,20 @@ public final class GrpcMetrics {
    * Registers the metrics. Every method and status code has a series from startup, initially zero.
    */
   public static void register(Registrar metrics, GrpcStats stats) {
-    method(metrics, stats, "started", "Total number of RPCs started.", MethodStats::started);
+    method(
+        metrics, stats, "started", "Total number of RPCs started.", calls -> calls.started.sum());
     method(
         metrics,
         stats,
         "msg_received",
         "Total number of gRPC messages received.",
-        MethodStats::received);
-    method(metrics, stats, "msg_sent", "Total number of gRPC messages sent.", MethodStats::sent);
+        calls -> calls.received.sum());
+    method(
+        metrics,
+        stats,
+        "msg_sent",
+        "Total number of gRPC messages sent.",
+        calls -> calls.sent.sum());
     metrics.counters(
         "grpc_server_handled_total",
         "Total number of RPCs completed, whether or not they succeeded.",
@@ -44,18 +50,18 @@ public final class GrpcMetrics {
           METHOD_LABELS,
           all -> {
             for (GrpcMethod method : EtcdApi.METHODS) {
-              all.show(List.of(stats.method(method).handlingNs()), labels(method));
+              all.show(List.of(stats.method(method).handlingNs), labels(method));
             }
           });
     }
     metrics.counter(
         "etcd_network_client_grpc_received_bytes_total",
         "Total bytes received from gRPC clients.",
-        stats::receivedBytes);
+        stats.receivedBytes::sum);
     metrics.counter(
         "etcd_network_client_grpc_sent_bytes_total",
         "Total bytes sent to gRPC clients.",
-        stats::sentBytes);
+        stats.sentBytes::sum);
     metrics.counters(
         "etcd_server_client_requests_total",
         "Total number of client requests, by client API version.",
@@ -63,8 +69,8 @@ public final class GrpcMetrics {
         series ->
             stats.forEachClient(
                 (version, requests) -> {
-                  series.show(requests.unary(), "unary", version);
-                  series.show(requests.stream(), "stream", version);
+                  series.show(requests.unary.sum(), "unary", version);
+                  series.show(requests.stream.sum(), "stream", version);
                 }));
     streamFailures(metrics, stats);
   }
@@ -87,7 +93,8 @@ public final class GrpcMetrics {
     String path = "/etcdserverpb." + method;
     return stats
         .method(Check.present(EtcdApi.byPath(path), "an RPC that the API lacks"))
-        .receiveFailures();
+        .receiveFailures
+        .sum();
   }
 
   private static void method(

@@ -43,8 +43,8 @@ public final class RequestMetrics {
         Registrar.SECONDS,
         new String[] {"type", "success"},
         all -> {
-          show(all, services.rangeRequests(), "Range");
-          show(all, services.readOnlyTxns(), "ReadonlyTxn");
+          show(all, services.rangeRequests, "Range");
+          show(all, services.readOnlyTxns, "ReadonlyTxn");
           services.forEachWrite(
               (kind, durations) -> {
                 if (kind != Command.BodyCase.BODY_NOT_SET) {
@@ -58,8 +58,8 @@ public final class RequestMetrics {
         Registrar.SECONDS,
         new String[] {"success"},
         all -> {
-          all.show(List.of(services.scans().succeeded), "true");
-          all.show(List.of(services.scans().failed), "false");
+          all.show(List.of(services.scans.succeeded), "true");
+          all.show(List.of(services.scans.failed), "false");
         });
   }
 
@@ -70,8 +70,9 @@ public final class RequestMetrics {
 
   private void results() {
     metrics.counter(
-        "etcd_mvcc_range_total", "Total number of range requests served.", services::ranges);
-    metrics.counter("etcd_mvcc_txn_total", "Total number of transactions served.", services::txns);
+        "etcd_mvcc_range_total", "Total number of range requests served.", services.ranges::sum);
+    metrics.counter(
+        "etcd_mvcc_txn_total", "Total number of transactions served.", services.txns::sum);
     metrics.gauge(
         "etcd_server_proposals_pending",
         "Number of pending proposals.",
@@ -79,12 +80,12 @@ public final class RequestMetrics {
     metrics.counter(
         "etcd_server_proposals_failed_total",
         "Total number of failed proposals.",
-        services::proposalsFailed);
+        services.proposalsFailed::sum);
     metrics.countersWithoutTotal(
         "etcd_server_learner_promote_successes",
         "Total number of successful learner promotions by this member.",
         NO_LABELS,
-        series -> series.show(services.promotions()));
+        series -> series.show(services.promotions.sum()));
     metrics.countersWithoutTotal(
         "etcd_server_learner_promote_failures",
         "Total number of failed learner promotions.",
@@ -97,12 +98,12 @@ public final class RequestMetrics {
         "etcd_server_health_success",
         "Total number of successful health checks.",
         NO_LABELS,
-        series -> series.show(services.healthSuccesses()));
+        series -> series.show(services.healthSuccesses.sum()));
     metrics.countersWithoutTotal(
         "etcd_server_health_failures",
         "Total number of failed health checks.",
         NO_LABELS,
-        series -> series.show(services.healthFailures()));
+        series -> series.show(services.healthFailures.sum()));
     metrics.gauges(
         "etcd_server_healthcheck",
         "Latest result of each liveness and readiness check.",
@@ -124,8 +125,8 @@ public final class RequestMetrics {
             services.forEachCheck(
                 readiness,
                 (check, results) -> {
-                  series.show(results.passed(), probe(readiness), check.label(), "success");
-                  series.show(results.failed(), probe(readiness), check.label(), "error");
+                  series.show(results.passed.sum(), probe(readiness), check.label(), "success");
+                  series.show(results.failed.sum(), probe(readiness), check.label(), "error");
                 });
           }
         });

@@ -106,12 +106,12 @@ public final class Traffic {
         Check.present(EtcdApi.byPath("/etcdserverpb.Lease/LeaseKeepAlive"), "an RPC of the API");
     // All other HTTP reads and writes go through the etcd services, which already count them.
     List<DurationsByResult> reads = new ArrayList<>(http.durations(HttpTraffic.Type.LIST));
-    reads.addAll(List.of(services.rangeRequests(), services.readOnlyTxns()));
+    reads.addAll(List.of(services.rangeRequests, services.readOnlyTxns));
     long heartbeats = http.count(reply -> reply.kind().type() == HttpTraffic.Type.RENEWAL);
     return new JsonObject()
         .put("reads", succeeded(reads))
         .put("writes", succeeded(writes))
-        .put("renewals", calls.method(renew).received() + heartbeats)
+        .put("renewals", calls.method(renew).received.sum() + heartbeats)
         .put("failed", calls.failedCalls() + http.failures());
   }
 

@@ -19,17 +19,41 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceStats {
 
   private final SlowRequests slow;
-  private final LongAdder ranges = new LongAdder();
-  private final LongAdder txns = new LongAdder();
-  private final LongAdder proposalsBegun = new LongAdder();
-  private final LongAdder proposalsEnded = new LongAdder();
-  private final LongAdder proposalsFailed = new LongAdder();
-  final LongAdder healthSuccesses = new LongAdder();
-  final LongAdder healthFailures = new LongAdder();
-  private final DurationsByResult rangeRequests = DurationsByResult.ofRequests();
-  private final DurationsByResult readOnlyTxns = DurationsByResult.ofRequests();
-  private final DurationsByResult scans = DurationsByResult.ofSteps();
-  private final LongAdder promotions = new LongAdder();
+
+  /** The number of valid range requests. */
+  public final LongAdder ranges = new LongAdder();
+
+  /** The number of valid transactions. */
+  public final LongAdder txns = new LongAdder();
+
+  /** The number of proposals started. */
+  public final LongAdder proposalsBegun = new LongAdder();
+
+  public final LongAdder proposalsEnded = new LongAdder();
+
+  /**
+   * The number of proposals that got no outcome, because consensus rejected them or they timed out.
+   */
+  public final LongAdder proposalsFailed = new LongAdder();
+
+  /** Returns how many {@code /health} checks have passed. */
+  public final LongAdder healthSuccesses = new LongAdder();
+
+  /** Returns how many {@code /health} checks have failed. */
+  public final LongAdder healthFailures = new LongAdder();
+
+  /** The durations of range requests, from arrival to response. */
+  public final DurationsByResult rangeRequests = DurationsByResult.ofRequests();
+
+  /** The durations of read-only transactions. */
+  public final DurationsByResult readOnlyTxns = DurationsByResult.ofRequests();
+
+  /** The durations of range requests, excluding the wait for a current view. */
+  public final DurationsByResult scans = DurationsByResult.ofSteps();
+
+  /** The number of learners that this member has promoted as the leader. */
+  public final LongAdder promotions = new LongAdder();
+
   private final Map<String, LongAdder> promotionFailures = new ConcurrentHashMap<>();
   private final Map<Command.BodyCase, DurationsByResult> writes =
       new EnumMap<>(Command.BodyCase.class);
@@ -38,21 +62,13 @@ public final class ServiceStats {
 
   /** Counts a health check's passes and failures, and keeps its last result. */
   public static final class ProbeResults {
-    private final LongAdder passed = new LongAdder();
-    private final LongAdder failed = new LongAdder();
+    public final LongAdder passed = new LongAdder();
+    public final LongAdder failed = new LongAdder();
     private volatile boolean passing;
 
     private void add(boolean pass) {
       (pass ? passed : failed).increment();
       passing = pass;
-    }
-
-    public long passed() {
-      return passed.sum();
-    }
-
-    public long failed() {
-      return failed.sum();
     }
 
     /** Returns whether the last run passed, or false before the first run. */
@@ -84,26 +100,6 @@ public final class ServiceStats {
     return slow;
   }
 
-  public void countRange() {
-    ranges.increment();
-  }
-
-  public void countTxn() {
-    txns.increment();
-  }
-
-  public void proposalBegan() {
-    proposalsBegun.increment();
-  }
-
-  public void proposalEnded() {
-    proposalsEnded.increment();
-  }
-
-  public void proposalFailed() {
-    proposalsFailed.increment();
-  }
-
   /** Returns the durations of one kind of write, from proposal to outcome. */
   public DurationsByResult writes(Command.BodyCase kind) {
     return Check.present(writes.get(kind), "every kind of command is timed");
@@ -113,32 +109,9 @@ public final class ServiceStats {
     Check.present((readiness ? ready : live).get(check), "a check of this probe").add(pass);
   }
 
-  /** Returns the number of valid range requests. */
-  public long ranges() {
-    return ranges.sum();
-  }
-
-  /** Returns the number of valid transactions. */
-  public long txns() {
-    return txns.sum();
-  }
-
-  /** Returns the number of proposals started. */
-  public long proposals() {
-    return proposalsBegun.sum();
-  }
-
   /** Returns the number of proposals that have no outcome yet. */
   public long proposalsPending() {
     return Math.max(0, proposalsBegun.sum() - proposalsEnded.sum());
-  }
-
-  /**
-   * Returns the number of proposals that got no outcome, because consensus rejected them or they
-   * timed out.
-   */
-  public long proposalsFailed() {
-    return proposalsFailed.sum();
   }
 
   /** Counts an attempt to promote a learner. {@code failure} is null if it succeeded. */
@@ -153,39 +126,9 @@ public final class ServiceStats {
     }
   }
 
-  /** Returns the number of learners that this member has promoted as the leader. */
-  public long promotions() {
-    return promotions.sum();
-  }
-
   /** Passes each reason for a failed promotion to the visitor, with its count. */
   public void forEachPromotionFailure(ObjDoubleConsumer<String> visitor) {
     promotionFailures.forEach((text, count) -> visitor.accept(text, count.sum()));
-  }
-
-  /** Returns how many {@code /health} checks have passed. */
-  public long healthSuccesses() {
-    return healthSuccesses.sum();
-  }
-
-  /** Returns how many {@code /health} checks have failed. */
-  public long healthFailures() {
-    return healthFailures.sum();
-  }
-
-  /** Returns the durations of range requests, from arrival to response. */
-  public DurationsByResult rangeRequests() {
-    return rangeRequests;
-  }
-
-  /** Returns the durations of read-only transactions. */
-  public DurationsByResult readOnlyTxns() {
-    return readOnlyTxns;
-  }
-
-  /** Returns the durations of range requests, excluding the wait for a current view. */
-  public DurationsByResult scans() {
-    return scans;
   }
 
   /** Passes each command type's write durations, from proposal to outcome, to the visitor. */

@@ -105,7 +105,7 @@ public final class KvService {
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }
-    stats.countTxn();
+    stats.txns.increment();
     return TxnShape.readOnly(request)
         ? readOnlyTxn(context, request)
         : write(
@@ -125,7 +125,7 @@ public final class KvService {
         .compose(
             view -> readOnlyTxn(context, request, view, beganNs),
             noView -> {
-              stats.readOnlyTxns().record(false, context.loop().nowNs() - beganNs);
+              stats.readOnlyTxns.record(false, context.loop().nowNs() - beganNs);
               return Future.failedFuture(noView);
             });
   }
@@ -138,7 +138,7 @@ public final class KvService {
         .onComplete(
             reply -> {
               long nowNs = context.loop().nowNs();
-              stats.readOnlyTxns().record(reply.succeeded(), nowNs - beganNs);
+              stats.readOnlyTxns.record(reply.succeeded(), nowNs - beganNs);
               stats.slow().txn(context.holder(), request, nowNs - beganNs, nowNs - readNs, reply);
             });
   }
@@ -160,13 +160,13 @@ public final class KvService {
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }
-    stats.countRange();
+    stats.ranges.increment();
     long beganNs = context.loop().nowNs();
     return view(context, request.getSerializable(), () -> Access.of(request))
         .compose(
             view -> range(context, request, view, beganNs),
             noView -> {
-              stats.rangeRequests().record(false, context.loop().nowNs() - beganNs);
+              stats.rangeRequests.record(false, context.loop().nowNs() - beganNs);
               return Future.failedFuture(noView);
             });
   }
@@ -184,8 +184,8 @@ public final class KvService {
         .onComplete(
             reply -> {
               long nowNs = context.loop().nowNs();
-              stats.scans().record(reply.succeeded(), nowNs - readNs);
-              stats.rangeRequests().record(reply.succeeded(), nowNs - beganNs);
+              stats.scans.record(reply.succeeded(), nowNs - readNs);
+              stats.rangeRequests.record(reply.succeeded(), nowNs - beganNs);
               stats.slow().range(context.holder(), request, nowNs - beganNs, nowNs - readNs, reply);
             });
   }
@@ -197,7 +197,7 @@ public final class KvService {
       replies.fail(refusal);
       return;
     }
-    stats.countRange();
+    stats.ranges.increment();
     view(context, request.getSerializable(), () -> Access.of(request))
         .compose(
             view ->

@@ -155,7 +155,7 @@ public final class Proposer {
     if (context.isAbandoned()) { // while its token was checked
       return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
     }
-    stats.proposalBegan();
+    stats.proposalsBegun.increment();
     Write write = new Write(context, built);
     Future<Outcome> outcome =
         admission
@@ -214,10 +214,10 @@ public final class Proposer {
   }
 
   private Future<Outcome> outcomeOf(CallContext call, AsyncResult<Outcome> result) {
-    stats.proposalEnded();
+    stats.proposalsEnded.increment();
     Outcome outcome = result.result();
     if (outcome == null) {
-      stats.proposalFailed();
+      stats.proposalsFailed.increment();
       // Recorded here, since callers may repeat or translate it. It goes on without its reason.
       boolean refused = call.holder().recordIfRefused(result.cause());
       return Future.failedFuture(

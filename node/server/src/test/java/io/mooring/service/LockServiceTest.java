@@ -168,11 +168,11 @@ class LockServiceTest {
     Future<?> waiting = client.lock("a", lease);
     awaitWaiting(1);
     ByteString key = client.queue("a").get(1).getKey();
-    long begun = member.stats.proposals();
+    long begun = member.stats.proposalsBegun.sum();
     Runnable release = member.consensus.hold();
     Future<?> unlocked = client.unlockLater(key);
     Future<?> again = client.lock("a", lease);
-    await(() -> member.stats.proposals() == begun + 2);
+    await(() -> member.stats.proposalsBegun.sum() == begun + 2);
     release.run();
     get(unlocked);
     assertThat(refusal(waiting)).isEqualTo(EXPIRED);
@@ -206,10 +206,10 @@ class LockServiceTest {
   void aCallThatEndsWhileItsKeyIsWrittenRemovesItAfterwards() {
     for (long lease : new long[] {client.grant(), 0}) {
       long applied = member.consensus.view().appliedIndex();
-      long begun = member.stats.proposals();
+      long begun = member.stats.proposalsBegun.sum();
       Runnable release = member.consensus.hold();
       Future<?> canceled = client.lock("a", lease);
-      await(() -> member.stats.proposals() == begun + 1);
+      await(() -> member.stats.proposalsBegun.sum() == begun + 1);
       canceled.cancel(true);
       assertThat(client.queue("a")).isEmpty(); // the connection delivers the cancellation first
       release.run();
@@ -223,15 +223,15 @@ class LockServiceTest {
   void aLateRemovalLeavesTheKeyToALaterCallWithTheSameLease() {
     long lease = client.grant();
     long applied = member.consensus.view().appliedIndex();
-    long begun = member.stats.proposals();
+    long begun = member.stats.proposalsBegun.sum();
     Runnable release = member.consensus.hold();
     Future<?> canceled = client.lock("a", lease);
-    await(() -> member.stats.proposals() == begun + 1);
+    await(() -> member.stats.proposalsBegun.sum() == begun + 1);
     canceled.cancel(true);
     assertThat(client.queue("a")).isEmpty();
     try (LockClient other = new LockClient(member.wire.port())) {
       Future<?> repeated = other.lock("a", lease);
-      await(() -> member.stats.proposals() == begun + 2);
+      await(() -> member.stats.proposalsBegun.sum() == begun + 2);
       release.run();
       get(repeated);
       // The first attempt, its removal, and the second attempt, which finds the key.
@@ -278,13 +278,13 @@ class LockServiceTest {
     awaitWaiting(1);
 
     // In this order: the repeated call finds its key, the unlock, and the call's write of the key.
-    long begun = member.stats.proposals();
+    long begun = member.stats.proposalsBegun.sum();
     Runnable release = member.consensus.hold();
     Future<LockResponse> repeated = client.lock("a", lease);
-    await(() -> member.stats.proposals() == begun + 1);
+    await(() -> member.stats.proposalsBegun.sum() == begun + 1);
     long heldByFirst = member.consensus.view().revision();
     Future<?> unlocked = client.unlockLater(first);
-    await(() -> member.stats.proposals() == begun + 2);
+    await(() -> member.stats.proposalsBegun.sum() == begun + 2);
     release.run();
 
     get(unlocked);
@@ -314,14 +314,14 @@ class LockServiceTest {
 
     // The call finds the key with its first transaction, and ends during the second, which writes.
     long applied = member.consensus.view().appliedIndex();
-    long begun = member.stats.proposals();
+    long begun = member.stats.proposalsBegun.sum();
     Runnable releaseFirst = member.consensus.hold();
     Future<?> again = client.lock("a", lease);
-    await(() -> member.stats.proposals() == begun + 1);
+    await(() -> member.stats.proposalsBegun.sum() == begun + 1);
     client.flush();
     Runnable releaseSecond = member.consensus.hold();
     releaseFirst.run();
-    await(() -> member.stats.proposals() == begun + 2);
+    await(() -> member.stats.proposalsBegun.sum() == begun + 2);
     again.cancel(true);
     client.flush();
     releaseSecond.run();
@@ -371,12 +371,12 @@ class LockServiceTest {
       client.awaitQueue("a", i + 2);
     }
     awaitWaiting(calls);
-    long reads = member.stats.txns();
+    long reads = member.stats.txns.sum();
     for (Future<LockResponse> next : waiting) {
       client.unlock(held);
       held = get(next).getKey();
     }
-    assertThat(member.stats.txns() - reads).isEqualTo(calls);
+    assertThat(member.stats.txns.sum() - reads).isEqualTo(calls);
   }
 
   @Test

@@ -464,7 +464,7 @@ public final class ApplyDriver implements Applier {
     batchBytes += budget.spentBytes();
     meter.applied(command.getBodyCase(), outcome.refusal() == null, tookNs);
     if (tookNs > slowNs) {
-      meter.appliedSlowly();
+      meter.slow.increment();
       // This command delayed the later ones, so log it to explain their latency.
       LOG.warn(
           "applying entry {}, a {} of {} bytes, took {} ms",
@@ -639,7 +639,7 @@ public final class ApplyDriver implements Applier {
     try {
       long beganNs = loop.nowNs();
       step.run();
-      meter.turned(loop.nowNs() - beganNs);
+      meter.turnNs.record(loop.nowNs() - beganNs);
     } catch (Throwable e) {
       stopped = true;
       fatal.fatal("apply", e);

@@ -16,11 +16,31 @@ public final class ApplyMeter {
 
   private final Map<Command.BodyCase, DurationsByResult> applyNs =
       new EnumMap<>(Command.BodyCase.class);
-  private final LongAdder slow = new LongAdder();
-  private final LongAdder putBytes = new LongAdder();
-  private final Histogram commitNs = Histogram.doubling(100_000, 20);
-  private final Histogram turnNs = Histogram.doubling(100_000, 20);
-  private final Histogram compactionMs = Histogram.doubling(100, 14);
+
+  /** The number of commands that took longer than {@link ApplyDriver.Settings#slowNs}. */
+  public final LongAdder slow = new LongAdder();
+
+  /** The total size of the keys and values put since startup. */
+  public final LongAdder putBytes = new LongAdder();
+
+  /**
+   * The durations of engine commits in nanoseconds, including the wait for a full write-behind
+   * buffer.
+   */
+  public final Histogram commitNs = Histogram.doubling(100_000, 20);
+
+  /**
+   * The durations of the apply thread's busy periods, in nanoseconds. An entry that arrives during
+   * one has to wait.
+   */
+  public final Histogram turnNs = Histogram.doubling(100_000, 20);
+
+  /**
+   * The durations of compactions in milliseconds, from being applied until the engine had removed
+   * the old revisions.
+   */
+  public final Histogram compactionMs = Histogram.doubling(100, 14);
+
   private volatile long compactionEndedNs = NONE;
   private volatile boolean largeDeleteRunning;
   private long compactingTo;
@@ -40,23 +60,9 @@ public final class ApplyMeter {
     return Check.present(applyNs.get(kind), "kind of command without a timer");
   }
 
-  /** Counts a command that exceeded {@link ApplyDriver.Settings#slowNs}. */
-  void appliedSlowly() {
-    slow.increment();
-  }
-
   void committed(long tookNs, long batchPutBytes) {
     commitNs.record(tookNs);
     putBytes.add(batchPutBytes);
-  }
-
-  /** Returns the total size of the keys and values put since startup. */
-  public long putBytes() {
-    return putBytes.sum();
-  }
-
-  void turned(long tookNs) {
-    turnNs.record(tookNs);
   }
 
   void largeDeleteRunning(boolean now) {
@@ -66,14 +72,6 @@ public final class ApplyMeter {
   /** Returns whether a large delete is running on its own thread. */
   public boolean largeDeleteRunning() {
     return largeDeleteRunning;
-  }
-
-  /**
-   * Returns the durations of the apply thread's busy periods, in nanoseconds. An entry that arrives
-   * during one has to wait.
-   */
-  public Histogram turnNs() {
-    return turnNs;
   }
 
   /**
@@ -103,27 +101,6 @@ public final class ApplyMeter {
   /** Returns the total time that this member has spent applying lease expirations. */
   public long expiryNs() {
     return durations(Command.BodyCase.EXPIRE_LEASES).succeeded.sum();
-  }
-
-  /** Returns the number of commands that took longer than {@link ApplyDriver.Settings#slowNs}. */
-  public long slow() {
-    return slow.sum();
-  }
-
-  /**
-   * Returns the durations of engine commits in nanoseconds, including the wait for a full
-   * write-behind buffer.
-   */
-  public Histogram commitNs() {
-    return commitNs;
-  }
-
-  /**
-   * Returns the durations of compactions in milliseconds, from being applied until the engine had
-   * removed the old revisions.
-   */
-  public Histogram compactionMs() {
-    return compactionMs;
   }
 
   /**

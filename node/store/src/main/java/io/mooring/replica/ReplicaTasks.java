@@ -83,7 +83,8 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
     ReplicaConfig.Retention retention = config.retention();
     HistoryReach reach = new HistoryReach(loop, clock, raft::view, restored.environment.dangers());
     HistoryBudget budget =
-        new HistoryBudget(loop, readers, raft::view, capacity::storeLimit, apply.meter()::putBytes);
+        new HistoryBudget(
+            loop, readers, raft::view, capacity::storeLimit, apply.meter().putBytes::sum);
     PinExpiry pins = new PinExpiry(loop, apply.pins());
     compaction =
         retention.ageNs() > 0

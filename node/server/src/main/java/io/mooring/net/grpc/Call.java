@@ -142,7 +142,7 @@ public abstract class Call<Q extends Message> implements Origin {
    */
   public final void start() {
     context.setOrigin(this);
-    stats.callStarted();
+    stats.started.increment();
     if (calls.stats().timed()) {
       beganNs = calls.loop().nowNs();
     }
@@ -187,8 +187,8 @@ public abstract class Call<Q extends Message> implements Origin {
     uncountedBytes += bytes.length;
     Q decoded;
     try {
-      stats.messageReceived();
-      calls.stats().bytesReceived(bytes.length);
+      stats.received.increment();
+      calls.stats().receivedBytes.add(bytes.length);
       RequestType.Size size = route.request().measure(bytes, decodeErrorPrefix());
       requestBytes +=
           calls
@@ -226,7 +226,7 @@ public abstract class Call<Q extends Message> implements Origin {
   /** Ends the call because of a request message that the transport could not read. */
   public final void refuseMessage(WireError error) {
     if (!closed) {
-      stats.receiveFailed();
+      stats.receiveFailures.increment();
       boolean overloaded = error.equals(DecodedRequests.NO_MEMORY) || error == MessageReader.LATE;
       boolean goStream = route.bidi() != null && goClient;
       finish(overloaded && goStream ? StreamRetries.retryable(error) : error);
@@ -306,9 +306,9 @@ public abstract class Call<Q extends Message> implements Origin {
       return;
     }
     if (messageBytes > 0) {
-      stats.messageSent();
+      stats.sent.increment();
     }
-    calls.stats().bytesSent(part.size());
+    calls.stats().sentBytes.add(part.size());
     holder.countSent(part.size());
     Future<Void> written = send(() -> transport.writePart(part.bytes(), messageBytes));
     closeWhenWritten(part, written, null);
@@ -382,8 +382,8 @@ public abstract class Call<Q extends Message> implements Origin {
   }
 
   private void countSent(ReplyBuffer reply) {
-    stats.messageSent();
-    calls.stats().bytesSent(reply.size());
+    stats.sent.increment();
+    calls.stats().sentBytes.add(reply.size());
     holder.countSent(reply.size());
   }
 
@@ -436,7 +436,7 @@ public abstract class Call<Q extends Message> implements Origin {
       countRequest();
     }
     if (calls.stats().timed()) {
-      stats.callTook(calls.loop().nowNs() - beganNs);
+      stats.handlingNs.record(calls.loop().nowNs() - beganNs);
     }
     calls.closed(this);
     transport.closed();

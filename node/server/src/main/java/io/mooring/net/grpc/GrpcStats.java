@@ -23,23 +23,21 @@ public final class GrpcStats {
   private final Map<String, RequestsByClient> clients = new ConcurrentHashMap<>();
   private final RequestsByClient unknownClient = new RequestsByClient();
   private final boolean timed;
-  private final LongAdder receivedBytes = new LongAdder();
-  private final LongAdder sentBytes = new LongAdder();
+
+  /** The total size of all request messages. */
+  public final LongAdder receivedBytes = new LongAdder();
+
+  /** The total size of all response messages. */
+  public final LongAdder sentBytes = new LongAdder();
 
   /** Counts the calls from clients that report one API version. */
   public static final class RequestsByClient {
-    private final LongAdder unary = new LongAdder();
-    private final LongAdder stream = new LongAdder();
 
-    /** Returns the number of unary calls started. */
-    public long unary() {
-      return unary.sum();
-    }
+    /** The number of unary calls started. */
+    public final LongAdder unary = new LongAdder();
 
-    /** Returns the number of streams started. */
-    public long stream() {
-      return stream.sum();
-    }
+    /** The number of streams started. */
+    public final LongAdder stream = new LongAdder();
   }
 
   /**
@@ -86,24 +84,6 @@ public final class GrpcStats {
   /** Returns whether call durations are recorded. */
   public boolean timed() {
     return timed;
-  }
-
-  /** Returns the total size of all request messages. */
-  public long receivedBytes() {
-    return receivedBytes.sum();
-  }
-
-  /** Returns the total size of all response messages. */
-  public long sentBytes() {
-    return sentBytes.sum();
-  }
-
-  void bytesReceived(int count) {
-    receivedBytes.add(count);
-  }
-
-  void bytesSent(int count) {
-    sentBytes.add(count);
   }
 
   /**

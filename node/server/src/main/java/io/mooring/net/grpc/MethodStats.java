@@ -24,11 +24,24 @@ public final class MethodStats {
 
   private static final GrpcStatus[] CODES = GrpcStatus.values();
 
-  private final LongAdder started = new LongAdder();
-  private final LongAdder received = new LongAdder();
-  private final LongAdder sent = new LongAdder();
-  private final LongAdder receiveFailures = new LongAdder();
-  private final Histogram handlingNs = Histogram.of(HANDLING_BOUNDS_NS);
+  /** The number of calls started. */
+  public final LongAdder started = new LongAdder();
+
+  /** The number of messages received. */
+  public final LongAdder received = new LongAdder();
+
+  /** The number of messages sent. */
+  public final LongAdder sent = new LongAdder();
+
+  /** The number of messages that could not be decoded. Each one ended its call. */
+  public final LongAdder receiveFailures = new LongAdder();
+
+  /**
+   * Returns call durations, from the request headers to the end of the call. Empty unless durations
+   * are recorded.
+   */
+  public final Histogram handlingNs = Histogram.of(HANDLING_BOUNDS_NS);
+
   private final LongAdder[] handled = new LongAdder[CODES.length];
 
   MethodStats() {
@@ -37,56 +50,8 @@ public final class MethodStats {
     }
   }
 
-  void callStarted() {
-    started.increment();
-  }
-
-  void messageReceived() {
-    received.increment();
-  }
-
-  void messageSent() {
-    sent.increment();
-  }
-
   void callHandled(GrpcStatus status) {
     handled[status.code].increment();
-  }
-
-  void callTook(long tookNs) {
-    handlingNs.record(tookNs);
-  }
-
-  void receiveFailed() {
-    receiveFailures.increment();
-  }
-
-  /** Returns the number of calls started. */
-  public long started() {
-    return started.sum();
-  }
-
-  /** Returns the number of messages that could not be decoded. Each one ended its call. */
-  public long receiveFailures() {
-    return receiveFailures.sum();
-  }
-
-  /**
-   * Returns call durations, from the request headers to the end of the call. Empty unless durations
-   * are recorded.
-   */
-  public Histogram handlingNs() {
-    return handlingNs;
-  }
-
-  /** Returns the number of messages received. */
-  public long received() {
-    return received.sum();
-  }
-
-  /** Returns the number of messages sent. */
-  public long sent() {
-    return sent.sum();
   }
 
   /** Returns the number of calls that ended with this status. */

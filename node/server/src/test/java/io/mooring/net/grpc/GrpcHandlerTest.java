@@ -151,8 +151,8 @@ class GrpcHandlerTest {
     assertThat(reply.getHeader().getRevision()).isEqualTo(7);
     GrpcMethod method = Check.present(EtcdApi.byPath(PUT), "Put");
     Awaitility.await().until(() -> wire.stats().method(method).handled(GrpcStatus.OK) == 1);
-    assertThat(wire.stats().method(method).started()).isEqualTo(1);
-    assertThat(wire.stats().receivedBytes()).isEqualTo(key("a", 7).getSerializedSize());
+    assertThat(wire.stats().method(method).started.sum()).isEqualTo(1);
+    assertThat(wire.stats().receivedBytes.sum()).isEqualTo(key("a", 7).getSerializedSize());
   }
 
   @Test

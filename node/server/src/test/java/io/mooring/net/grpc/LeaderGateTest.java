@@ -135,7 +135,7 @@ class LeaderGateTest {
   }
 
   private void awaitStarted(String path) {
-    MemberFixture.await(() -> stats(path).started() == 1);
+    MemberFixture.await(() -> stats(path).started.sum() == 1);
   }
 
   private MethodStats stats(String path) {
