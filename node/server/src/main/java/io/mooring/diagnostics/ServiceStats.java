@@ -36,10 +36,10 @@ public final class ServiceStats {
    */
   public final LongAdder proposalsFailed = new LongAdder();
 
-  /** Returns how many {@code /health} checks have passed. */
+  /** The number of {@code /health} checks that have passed. */
   public final LongAdder healthSuccesses = new LongAdder();
 
-  /** Returns how many {@code /health} checks have failed. */
+  /** The number of {@code /health} checks that have failed. */
   public final LongAdder healthFailures = new LongAdder();
 
   /** The durations of range requests, from arrival to response. */

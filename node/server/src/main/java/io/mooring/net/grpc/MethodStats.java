@@ -37,8 +37,8 @@ public final class MethodStats {
   public final LongAdder receiveFailures = new LongAdder();
 
   /**
-   * Returns call durations, from the request headers to the end of the call. Empty unless durations
-   * are recorded.
+   * Call durations, from the request headers to the end of the call. Empty unless durations are
+   * recorded.
    */
   public final Histogram handlingNs = Histogram.of(HANDLING_BOUNDS_NS);
 
