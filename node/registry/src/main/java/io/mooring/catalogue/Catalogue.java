@@ -2,6 +2,7 @@ package io.mooring.catalogue;
 
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.storage.EngineException;
+import io.mooring.api.util.Threads;
 import io.mooring.apply.ChangeEvent;
 import io.mooring.apply.DeleteCause;
 import io.mooring.apply.EventBatch;
@@ -152,14 +153,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     this.index =
         new CatalogueIndex(
             sources, maxBytes, unixMs, key -> Reload.newestVersion(store.get(), key));
-    this.thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread made = new Thread(task, threadName);
-              made.setDaemon(true);
-              return made;
-            });
+    this.thread = new ScheduledThreadPoolExecutor(1, task -> Threads.daemon(threadName, task));
     thread.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
     thread.allowCoreThreadTimeOut(true);
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);

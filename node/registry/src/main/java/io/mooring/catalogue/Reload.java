@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
+import io.mooring.api.util.Buffers;
 import io.mooring.base.Check;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyValueCodec;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -313,7 +313,7 @@ final class Reload {
         if (step == VersionCursor.Step.END) {
           return null;
         }
-        byte[] key = copy(cursor.key());
+        byte[] key = Buffers.toArray(cursor.key());
         if (count == SLICE_KEYS) {
           return key;
         }
@@ -322,11 +322,5 @@ final class Reload {
         }
       }
     }
-  }
-
-  private static byte[] copy(ByteBuffer borrowed) {
-    byte[] bytes = new byte[borrowed.remaining()];
-    borrowed.get(borrowed.position(), bytes);
-    return bytes;
   }
 }
