@@ -73,7 +73,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     reporter = new ClusterReporter(loop, raft, raft.links(), memberId, opened.names, failedCalls);
     dangers =
         new MembershipDangers(loop, raft, raft.links(), memberId, opened.names, opened.dangers);
-    memoryChecks = new Periodic(loop, ClientShares.CHECK_NS, () -> checkMemory(loop.nowNs()));
+    memoryChecks = Periodic.of(loop, ClientShares.CHECK_NS, () -> checkMemory(loop.nowNs()));
     ofReplica = core.replica().tasks(loop, samples, core.exclusion::removed);
     StoreMetrics.registerHistory(opened.metrics, ofReplica.history());
   }

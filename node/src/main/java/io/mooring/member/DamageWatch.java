@@ -23,8 +23,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Reports corruption and state hash mismatches to the operator through health warnings and metrics.
  * Also keeps {@link KnownClusterFile#PEERS} up to date.
+ *
+ * <p>Start it once the member has caught up and has its place in the cluster.
  */
-final class DamageWatch {
+final class DamageWatch extends Periodic {
 
   private static final Logger LOG = LoggerFactory.getLogger(DamageWatch.class);
 
@@ -41,7 +43,6 @@ final class DamageWatch {
   private final Dangers.Danger repairedDamage;
   private final Dangers.Danger outvotedStore;
   private final Dangers.Danger disputedState;
-  private final Periodic timer;
 
   // Confined to the log-files thread.
   private final LogThrottle failures = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
@@ -50,6 +51,7 @@ final class DamageWatch {
 
   /** Reports a persisted state hash mismatch immediately, even without a leader. Blocks. */
   DamageWatch(MemberCore core) {
+    super(core.opened.loops.files(), CHECK_INTERVAL_NS);
     this.opened = core.opened;
     this.replica = core.replica();
     this.directory = opened.storage.directory();
@@ -67,19 +69,10 @@ final class DamageWatch {
     outvotedStore = dangers.declare("outvoted-store", "A diverged store needs review");
     disputedState = dangers.declare(DISPUTED, "State hash mismatch between members");
     checkDispute();
-    timer = new Periodic(opened.loops.files(), CHECK_INTERVAL_NS, this::check);
   }
 
-  /** Starts the periodic checks, once the member has caught up and joined the cluster. */
-  void start() {
-    timer.start();
-  }
-
-  void stop() {
-    timer.stop();
-  }
-
-  private void check() {
+  @Override
+  protected void tick() {
     checkOtherMembers();
     checkDispute();
     if (opened.clock.unixMs() - lastDamageUnixMs < RepairDecision.PROBATION_MS) {

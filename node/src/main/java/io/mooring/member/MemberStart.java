@@ -369,7 +369,7 @@ final class MemberStart {
     Future<Void> fetched =
         Future.future(done -> loops.peer().execute(() -> sync.run().onComplete(done)));
     Futures.awaitWithoutLimit(opened.fatal.or(fetched), "fetching the verified passwords");
-    Periodic rounds = new Periodic(loops.peer(), PasswordSync.PERIOD_NS, sync::run);
+    Periodic rounds = Periodic.of(loops.peer(), PasswordSync.PERIOD_NS, sync::run);
     rounds.start();
     parts.add("stopping the password cache requests", rounds::stop);
   }

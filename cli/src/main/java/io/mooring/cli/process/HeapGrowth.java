@@ -111,7 +111,7 @@ final class HeapGrowth {
         HeapGrowth growth =
             new HeapGrowth(
                 budget, () -> pool.getUsage().getUsed(), deleting, System::gc, loop::nowNs);
-        new Periodic(loop, CHECK_INTERVAL_NS, growth::check).start();
+        Periodic.of(loop, CHECK_INTERVAL_NS, growth::check).start();
       }
     }
   }

@@ -1,24 +1,34 @@
 package io.mooring.eventloop;
 
-/** Runs a task on a loop once per period, until stopped. */
-public final class Periodic {
+/** A task that runs on a loop once per period, from {@link #start} until {@link #stop}. */
+public abstract class Periodic {
 
   private final Loop loop;
   private final long periodNs;
-  private final Runnable task;
   private boolean stopped;
 
   /**
-   * Creates an instance that does nothing until {@link #start} is called.
+   * Creates a task that does nothing until it is started.
    *
    * @param periodNs see {@link Loop#alignedTimer}
-   * @param task the task, which must not throw
    */
-  public Periodic(Loop loop, long periodNs, Runnable task) {
+  protected Periodic(Loop loop, long periodNs) {
     this.loop = loop;
     this.periodNs = periodNs;
-    this.task = task;
   }
+
+  /** Returns an unstarted task that runs {@code action}, which must not throw. */
+  public static Periodic of(Loop loop, long periodNs, Runnable action) {
+    return new Periodic(loop, periodNs) {
+      @Override
+      protected void tick() {
+        action.run();
+      }
+    };
+  }
+
+  /** Does the work of one period, on the loop. Must not throw. */
+  protected abstract void tick();
 
   /** Starts the schedule with an immediate first run. Call once, from any thread. */
   public void start() {
@@ -26,13 +36,13 @@ public final class Periodic {
   }
 
   /** Stops after the current run. Thread-safe. */
-  public void stop() {
+  public final void stop() {
     loop.execute(() -> stopped = true);
   }
 
   private void run() {
     if (!stopped) {
-      task.run();
+      tick();
       loop.alignedTimer(periodNs, this::run);
     }
   }

@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs on a thread that may block, because a system call can hang on a network disk.
  */
-public final class DiskSpace {
+public final class DiskSpace extends Periodic {
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
 
@@ -97,7 +97,6 @@ public final class DiskSpace {
   private final Storage storage;
   private final ClusterCapacity capacity;
   private final long maxRequestBytes;
-  private final Periodic timer;
 
   /** Checks remaining until the engine is next asked to release space. */
   private int checksToRelease = RELEASE_CHECKS;
@@ -179,21 +178,11 @@ public final class DiskSpace {
    * @param maxRequestBytes the maximum size of a client request
    */
   public DiskSpace(Loop loop, Storage storage, ClusterCapacity capacity, long maxRequestBytes) {
+    super(loop, CHECK_INTERVAL_NS);
     this.maxRequestBytes = maxRequestBytes;
     this.capacity = capacity;
     this.storage = storage;
     this.spareBytes = spareBytes(storage.engineDisk(), 0);
-    this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
-  }
-
-  /** Starts the checks. Any thread. */
-  public void start() {
-    timer.start();
-  }
-
-  /** Stops the checks. Any thread. */
-  public void stop() {
-    timer.stop();
   }
 
   /**
@@ -246,7 +235,8 @@ public final class DiskSpace {
   }
 
   /** Measures the disks now. Must be called on the monitor's loop. */
-  public void check() {
+  @Override
+  public void tick() {
     // Read both before measuring the disk. Otherwise the measurement could include a second engine
     // that has since been deleted, or miss an entry that the index includes.
     boolean replacing = storage.isReplacingState();

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * <p>An alarm with any other member ID was raised by an operator, and stays until the operator
  * disarms it. Runs on every member's background loop.
  */
-public final class SpaceAlarms {
+public final class SpaceAlarms extends Periodic {
 
   private static final Logger LOG = LoggerFactory.getLogger(SpaceAlarms.class);
 
@@ -78,7 +78,6 @@ public final class SpaceAlarms {
   private final LongSupplier usedBytes;
   private final BooleanSupplier diskFull;
   private final BooleanSupplier defragmenting;
-  private final Periodic timer;
 
   /**
    * For each member with an alarm, since when the alarm has appeared obsolete: because this member
@@ -118,6 +117,7 @@ public final class SpaceAlarms {
       LongSupplier usedBytes,
       BooleanSupplier diskFull,
       BooleanSupplier defragmenting) {
+    super(loop, CHECK_INTERVAL_NS);
     this.loop = loop;
     this.consensus = consensus;
     this.links = links;
@@ -127,20 +127,10 @@ public final class SpaceAlarms {
     this.usedBytes = usedBytes;
     this.diskFull = diskFull;
     this.defragmenting = defragmenting;
-    this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
   }
 
-  /** Starts the checks. Any thread. */
-  public void start() {
-    timer.start();
-  }
-
-  /** Stops the checks. Any thread. */
-  public void stop() {
-    timer.stop();
-  }
-
-  private void check() {
+  @Override
+  protected void tick() {
     checksAfterDefragmentation =
         defragmenting.getAsBoolean()
             ? ROOM_NS / CHECK_INTERVAL_NS

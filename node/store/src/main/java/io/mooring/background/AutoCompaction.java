@@ -147,7 +147,7 @@ public final class AutoCompaction {
 
   /** Also compacts the oldest history when it exceeds the budget. Call before {@link #start}. */
   public AutoCompaction within(HistoryBudget budget) {
-    spaceTimer = new Periodic(loop, SPACE_INTERVAL_NS, () -> checkSpace(budget));
+    spaceTimer = Periodic.of(loop, SPACE_INTERVAL_NS, () -> checkSpace(budget));
     return this;
   }
 

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * membership changes. It polls the state every 100 ms, so a burst of changes produces only a few
  * lines. Runs on the background event loop.
  */
-public final class ClusterReporter {
+public final class ClusterReporter extends Periodic {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterReporter.class);
 
@@ -42,7 +42,6 @@ public final class ClusterReporter {
    */
   static final long MAX_REPEAT_WARNING_NS = TimeUnit.MINUTES.toNanos(10);
 
-  private final Periodic timer;
   private final Loop loop;
   private final Consensus consensus;
   private final MemberLinks links;
@@ -77,19 +76,20 @@ public final class ClusterReporter {
       long memberId,
       MemberNames names,
       LongSupplier failedCalls) {
+    super(loop, CHECK_INTERVAL_NS);
     this.loop = loop;
     this.consensus = consensus;
     this.links = links;
     this.memberId = memberId;
     this.names = names;
     this.failedCalls = failedCalls;
-    this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
   }
 
   /** Starts reporting leader changes. Any thread. */
+  @Override
   public void start() {
     loop.execute(() -> leaderLost(loop.nowNs(), WARN_AFTER_START_NS));
-    timer.start();
+    super.start();
   }
 
   /**
@@ -109,12 +109,8 @@ public final class ClusterReporter {
         });
   }
 
-  /** Stops reporting. Any thread. */
-  public void stop() {
-    timer.stop();
-  }
-
-  private void check() {
+  @Override
+  protected void tick() {
     RaftStatus status = consensus.status();
     long nowNs = loop.nowNs();
     if (status.leaderId() == 0) {

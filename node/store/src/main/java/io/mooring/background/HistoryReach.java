@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * disconnected watcher cannot resume. Confined to the background event loop, except for {@link
  * #seconds}.
  */
-public final class HistoryReach {
+public final class HistoryReach extends Periodic {
 
   private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
@@ -38,7 +38,6 @@ public final class HistoryReach {
   private final Clock clock;
   private final Supplier<View> view;
   private final Dangers.Danger danger;
-  private final Periodic timer;
 
   /** Oldest first. The list is replaced, never modified. */
   private volatile List<Sample> samples = List.of();
@@ -50,20 +49,10 @@ public final class HistoryReach {
 
   /** Creates a tracker, which is idle until {@link #start}. */
   public HistoryReach(Loop loop, Clock clock, Supplier<View> view, Dangers dangers) {
+    super(loop, INTERVAL_NS);
     this.clock = clock;
     this.view = view;
     this.danger = dangers.declare("short-history", "Not enough space for history");
-    this.timer = new Periodic(loop, INTERVAL_NS, this::sample);
-  }
-
-  /** Starts sampling. Any thread. */
-  public void start() {
-    timer.start();
-  }
-
-  /** Stops sampling. Any thread. */
-  public void stop() {
-    timer.stop();
   }
 
   /** Returns a lower bound on how many seconds of history are readable. Any thread. */
@@ -97,7 +86,8 @@ public final class HistoryReach {
     judge();
   }
 
-  private void sample() {
+  @Override
+  protected void tick() {
     long nowNs = clock.nowNs();
     View now = view.get();
     List<Sample> all = new ArrayList<>(samples);

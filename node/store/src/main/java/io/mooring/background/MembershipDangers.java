@@ -18,8 +18,10 @@ import java.util.stream.Collectors;
  * Raises health warnings for a cluster that works but tolerates fewer failures than its operator
  * expects: a voting member is unreachable, this member is lagging, or a learner has not been
  * promoted. Runs on the background event loop.
+ *
+ * <p>Start it once this member has replayed the earlier membership changes.
  */
-public final class MembershipDangers {
+public final class MembershipDangers extends Periodic {
 
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
@@ -37,7 +39,6 @@ public final class MembershipDangers {
   private final Dangers.Danger lowTolerance;
   private final Dangers.Danger lastingLearner;
   private final Dangers.Danger laggingMember;
-  private final Periodic timer;
 
   /** When this member first saw each current learner. */
   private final Map<Long, Long> learnerSinceNs = new HashMap<>();
@@ -53,6 +54,7 @@ public final class MembershipDangers {
       long memberId,
       MemberNames names,
       Dangers dangers) {
+    super(loop, CHECK_INTERVAL_NS);
     this.loop = loop;
     this.consensus = consensus;
     this.links = links;
@@ -62,23 +64,10 @@ public final class MembershipDangers {
     this.lastingLearner = dangers.declare("lasting-learner", "A learner has not been promoted");
     this.laggingMember =
         dangers.declare("lagging-member", "This member is lagging behind the leader");
-    this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
   }
 
-  /**
-   * Starts the checks. Call once this member has replayed the earlier membership changes. Any
-   * thread.
-   */
-  public void start() {
-    timer.start();
-  }
-
-  /** Stops the checks. Any thread. */
-  public void stop() {
-    timer.stop();
-  }
-
-  private void check() {
+  @Override
+  protected void tick() {
     MemberTable members = consensus.view().members();
     checkTolerance(members, loop.nowNs());
     checkLearners(members.learners(), loop.nowNs());

@@ -41,7 +41,7 @@ public final class PinExpiry {
   public PinExpiry(Loop loop, PinRegistry pins) {
     this.loop = loop;
     this.pins = pins;
-    this.timer = new Periodic(loop, CHECK_INTERVAL_NS, () -> pins.expire(loop.nowNs()));
+    this.timer = Periodic.of(loop, CHECK_INTERVAL_NS, () -> pins.expire(loop.nowNs()));
   }
 
   /**
@@ -51,7 +51,7 @@ public final class PinExpiry {
    */
   public void withinSpace(LongSupplier compactRevision, LongSupplier roomBytes) {
     timer =
-        new Periodic(
+        Periodic.of(
             loop,
             AutoCompaction.SPACE_INTERVAL_NS,
             () -> {

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Runs on the background event loop.
  */
-public final class RemovalWatch {
+public final class RemovalWatch extends Periodic {
 
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
@@ -29,7 +29,6 @@ public final class RemovalWatch {
   private static final int LAST_VOTER_TIMEOUTS = 3;
 
   private final Loop loop;
-  private final Periodic timer;
   private final Consensus consensus;
   private final long memberId;
   private final long electionTimeoutNs;
@@ -48,29 +47,20 @@ public final class RemovalWatch {
    */
   public RemovalWatch(
       Loop loop, Consensus consensus, long memberId, long electionTimeoutNs, Runnable removed) {
+    super(loop, CHECK_INTERVAL_NS);
     this.loop = loop;
-    this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
     this.consensus = consensus;
     this.memberId = memberId;
     this.electionTimeoutNs = electionTimeoutNs;
     this.removed = removed;
   }
 
-  /** Starts the check. Any thread. */
-  public void start() {
-    timer.start();
-  }
-
-  /** Stops the check. Any thread. */
-  public void stop() {
-    timer.stop();
-  }
-
-  private void check() {
+  @Override
+  protected void tick() {
     MemberTable members = consensus.view().members();
     removalSeen &= members.wasRemoved(memberId); // during replay, a recovery may undo a removal
     if (removalSeen && loop.nowNs() - reportNs >= 0) {
-      timer.stop();
+      stop();
       removed.run();
     } else if (!removalSeen && members.wasRemoved(memberId)) {
       removalSeen = true;

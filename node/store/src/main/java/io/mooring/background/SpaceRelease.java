@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * a busy engine rewrites its files only after many more writes, and such a disk has no room for
  * those. Runs on the background event loop of every member that has space-based compaction enabled.
  */
-public final class SpaceRelease {
+public final class SpaceRelease extends Periodic {
 
   private static final Logger LOG = LoggerFactory.getLogger(SpaceRelease.class);
 
@@ -37,7 +37,6 @@ public final class SpaceRelease {
   private final Supplier<View> view;
   private final LongSupplier spareBytes;
   private final LongSupplier freeBytes;
-  private final Periodic timer;
 
   private long releasedRevision;
   private boolean releasing;
@@ -54,25 +53,16 @@ public final class SpaceRelease {
       Supplier<View> view,
       LongSupplier spareBytes,
       LongSupplier freeBytes) {
+    super(loop, AutoCompaction.SPACE_INTERVAL_NS);
     this.loop = loop;
     this.waiting = readers::offerCold;
     this.view = view;
     this.spareBytes = spareBytes;
     this.freeBytes = freeBytes;
-    this.timer = new Periodic(loop, AutoCompaction.SPACE_INTERVAL_NS, this::check);
   }
 
-  /** Starts the checks. Any thread. */
-  public void start() {
-    timer.start();
-  }
-
-  /** Stops the checks. Any thread. */
-  public void stop() {
-    timer.stop();
-  }
-
-  private void check() {
+  @Override
+  protected void tick() {
     MvccEngine engine = view.get().engine().base();
     long reclaimed = engine.reclaimedRevision();
     if (releasing

@@ -38,8 +38,10 @@ import org.slf4j.LoggerFactory;
  * <p>Each round compares the checkpoint that was the latest a second ago, which the others have
  * reached by now. Once two states differ, they differ at every later checkpoint, so skipping
  * checkpoints hides nothing. Confined to the peer event loop.
+ *
+ * <p>Start it once this member has replayed the earlier membership changes.
  */
-public final class StateComparison {
+public final class StateComparison extends Periodic {
 
   private static final Logger LOG = LoggerFactory.getLogger(StateComparison.class);
 
@@ -88,7 +90,6 @@ public final class StateComparison {
   private final Supplier<Future<Void>> verifier;
   private final Supplier<Set<Long>> marked;
   private final FatalHandler fatal;
-  private final Periodic timer;
 
   /** The members whose last known hash differs from this member's. */
   private final Set<Long> dissenters = new HashSet<>();
@@ -134,6 +135,7 @@ public final class StateComparison {
       Supplier<Future<Void>> verifier,
       Supplier<Set<Long>> marked,
       FatalHandler fatal) {
+    super(loop, INTERVAL_NS);
     this.loop = loop;
     this.memberId = memberId;
     this.consensus = consensus;
@@ -145,20 +147,6 @@ public final class StateComparison {
     this.dispute = store.storedDispute();
     this.undecided = dispute;
     dissenters.addAll(dispute.dissenters().keySet());
-    this.timer = new Periodic(loop, INTERVAL_NS, this::tick);
-  }
-
-  /**
-   * Starts comparing. Call once this member has replayed the earlier membership changes. Any
-   * thread.
-   */
-  public void start() {
-    timer.start();
-  }
-
-  /** Stops comparing. Any thread. */
-  public void stop() {
-    timer.stop();
   }
 
   /**
@@ -210,7 +198,8 @@ public final class StateComparison {
     return vote(own);
   }
 
-  private void tick() {
+  @Override
+  protected void tick() {
     View view = consensus.view();
     Checkpoint own = checkpoint(nextIndex);
     nextIndex = view.hashCheckpoint().index();

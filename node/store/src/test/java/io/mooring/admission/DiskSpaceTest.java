@@ -148,10 +148,10 @@ class DiskSpaceTest extends AdmissionFixture implements DiskSpace.Storage {
   void theDiskOfTheLogHasSpaceForTheLargestRequests() {
     DiskSpace forLarge = new DiskSpace(loop, this, capacity, Limits.REQUEST_BYTES + 50 * MIB);
     logDisk = new Disk(132 * MIB, GIB);
-    forLarge.check();
+    forLarge.tick();
     assertThat(forLarge.isFull()).isFalse();
     logDisk = new Disk(131 * MIB, GIB);
-    forLarge.check();
+    forLarge.tick();
     assertThat(forLarge.isFull()).isTrue();
   }
 

@@ -12,7 +12,7 @@ class PeriodicTest {
   private final SimScheduler scheduler = new SimScheduler(1);
   private final Loop loop = scheduler.loop("some");
   private final List<Long> runs = new ArrayList<>();
-  private final Periodic periodic = new Periodic(loop, 100, () -> runs.add(loop.nowNs()));
+  private final Periodic periodic = Periodic.of(loop, 100, () -> runs.add(loop.nowNs()));
 
   @Test
   void runsAtOnceAndThenAfterEachPause() {
@@ -28,7 +28,7 @@ class PeriodicTest {
     List<String> once = new ArrayList<>();
     Periodic[] own = new Periodic[1];
     own[0] =
-        new Periodic(
+        Periodic.of(
             loop,
             100,
             () -> {

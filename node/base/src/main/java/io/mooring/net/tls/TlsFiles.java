@@ -110,7 +110,7 @@ final class TlsFiles implements AutoCloseable {
     if (!contents.isEmpty()) {
       warnOfValidity();
       thread = new ThreadLoop("certificates", fatal);
-      new Periodic(thread, CHECK_INTERVAL_NS, this::refresh).start();
+      Periodic.of(thread, CHECK_INTERVAL_NS, this::refresh).start();
     }
   }
 
