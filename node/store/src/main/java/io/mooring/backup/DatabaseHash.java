@@ -1,52 +1,77 @@
 package io.mooring.backup;
 
+import io.mooring.machine.View;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
-import java.util.zip.CRC32C;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the CRC-32C of all buckets of an {@link EtcdDatabase}, in slices. As in etcd, it leaves
  * out the entries that may differ between members with the same state.
  */
-final class DatabaseHash implements EtcdDatabase.Sink {
+final class DatabaseHash implements EtcdDatabase.Sink, AutoCloseable {
 
   private static final String META = "meta";
   private static final Set<String> IGNORED = Set.of("consistent_index", "term");
 
-  private final EtcdDatabase database;
-  private final CRC32C crc = new CRC32C();
-  private EtcdDatabase.@Nullable Listing listing;
+  private final PinnedHistory pinned;
+  private final EntryCrc crc;
+  private final DatabaseListing listing;
   private boolean inMeta;
 
-  DatabaseHash(EtcdDatabase database) {
-    this.database = database;
+  /**
+   * Prepares a hash.
+   *
+   * @param pinned is closed with this object
+   * @param clusterVersion such as {@code 3.7.0}
+   */
+  DatabaseHash(PinnedHistory pinned, String clusterVersion, int memoryBytes, Path directory) {
+    this.pinned = pinned;
+    this.crc = new EntryCrc(memoryBytes, directory);
+    View view = pinned.view();
+    long compacted = view.compactRevision();
+    HistoryScan history = new HistoryScan(pinned);
+    List<BooleanSupplier> versions = new ArrayList<>();
+    if (compacted > 0) {
+      versions.add(history.compactedVersions(crc::collect)::next);
+      versions.add(
+          () -> {
+            crc.appendCollected();
+            return true;
+          });
+    }
+    versions.add(history.new Changes(compacted, view.revision(), crc::appendChange)::next);
+    this.listing =
+        new DatabaseListing(view, new SmallBuckets(view, clusterVersion), this, versions);
   }
 
   /** Reads a slice. Returns the hash after the last one, and null before. */
   @Nullable Integer next() {
-    EtcdDatabase.Listing current = listing;
-    if (current == null) {
-      if (database.prepare()) {
-        listing = database.list(this);
-      }
-      return null;
-    }
-    return current.next() ? (Integer) (int) crc.getValue() : null;
+    return listing.next() ? crc.value() : null;
   }
 
   @Override
   public void bucket(byte[] name) {
     inMeta = new String(name, StandardCharsets.UTF_8).equals(META);
-    crc.update(name);
+    crc.append(ByteBuffer.wrap(name));
   }
 
   @Override
   public void entry(ByteBuffer key, ByteBuffer value) {
     if (!inMeta || !IGNORED.contains(StandardCharsets.UTF_8.decode(key.duplicate()).toString())) {
-      crc.update(key);
-      crc.update(value);
+      crc.append(key);
+      crc.append(value);
     }
+  }
+
+  @Override
+  public void close() {
+    crc.close();
+    pinned.close();
   }
 }

@@ -40,10 +40,10 @@ final class DatabaseStream implements AutoCloseable {
   private final BoltSizer sizer = new BoltSizer();
 
   /** The first passage; null after it. */
-  private EtcdDatabase.@Nullable Listing sizing;
+  private @Nullable DatabaseListing sizing;
 
   // The second passage.
-  private EtcdDatabase.@Nullable Listing writing;
+  private @Nullable DatabaseListing writing;
   private @Nullable BoltWriter writer;
   private long fileBytes;
   private long writtenBytes;
@@ -67,7 +67,7 @@ final class DatabaseStream implements AutoCloseable {
 
   /** Does a slice of the work before the first chunk; returns whether it was the last. */
   boolean prepare() {
-    EtcdDatabase.Listing listing = sizing;
+    DatabaseListing listing = sizing;
     if (listing == null) {
       if (database.prepare()) {
         sizing = database.list(new Sizes());

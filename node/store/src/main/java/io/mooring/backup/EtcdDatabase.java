@@ -2,15 +2,11 @@ package io.mooring.backup;
 
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.VersionCursor;
-import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.base.Check;
 import io.mooring.machine.View;
-import io.mooring.machine.lease.Lease;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.function.BooleanSupplier;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,19 +51,16 @@ final class EtcdDatabase implements AutoCloseable {
    * Creates the database of a view.
    *
    * @param pinned is closed with this object
-   * @param clusterVersion such as {@code 3.7.0}; null for a backup
    * @param memoryBytes for sorting
    * @param directory for what takes more
    */
-  EtcdDatabase(
-      PinnedHistory pinned, @Nullable String clusterVersion, int memoryBytes, Path directory) {
+  EtcdDatabase(PinnedHistory pinned, int memoryBytes, Path directory) {
     this.pinned = pinned;
     this.history = new HistoryScan(pinned);
     this.view = pinned.view();
-    this.small = new SmallBuckets(view, clusterVersion);
+    this.small = new SmallBuckets(view, /* clusterVersion= */ null);
     this.sorter = new RevisionSorter(memoryBytes, directory);
-    long compacted = view.compactRevision();
-    this.unsorted = compacted > 0 ? history.new Keys(compacted, this::sort) : null;
+    this.unsorted = view.compactRevision() > 0 ? history.compactedVersions(this::sort) : null;
   }
 
   /** Sorts a slice of the old versions; returns whether it was the last. */
@@ -79,18 +72,39 @@ final class EtcdDatabase implements AutoCloseable {
   }
 
   private long sort(VersionCursor at) {
-    if (at.modRevision() == view.compactRevision()) {
-      return 0; // it is still among the changes
-    }
     ByteBuffer payload = at.payload();
     sorter.add(at.modRevision(), at.modSub(), payload);
     return payload.remaining();
   }
 
   /** Begins to list the content. */
-  Listing list(Sink sink) {
+  DatabaseListing list(Sink sink) {
     Check.that(unsorted == null, "a database whose old versions are not sorted");
-    return new Listing(sink);
+    RevisionSorter.Cursor old = sorter.cursor();
+    HistoryScan.Changes changes =
+        history.new Changes(view.compactRevision(), view.revision(), at -> listChange(at, sink));
+    return new DatabaseListing(
+        view, small, sink, List.of(() -> listOldVersions(old, sink), changes::next));
+  }
+
+  private boolean listOldVersions(RevisionSorter.Cursor at, Sink sink) {
+    long bytes = 0;
+    for (int entries = 0; entries < SLICE_ENTRIES && bytes < SLICE_BYTES; entries++) {
+      if (!at.next()) {
+        return true;
+      }
+      ByteBuffer payload = at.body();
+      bytes += payload.remaining();
+      sink.entry(entry.revision(at.main(), at.sub()), payload);
+    }
+    return false;
+  }
+
+  private long listChange(ChangeCursor at, Sink sink) {
+    ByteBuffer value = entry.value(at);
+    int byteCount = value.remaining();
+    sink.entry(entry.revision(at), value);
+    return byteCount;
   }
 
   /** Moves the deadline of the pin on the history. */
@@ -102,82 +116,5 @@ final class EtcdDatabase implements AutoCloseable {
   public void close() {
     sorter.close();
     pinned.close();
-  }
-
-  /** One passage through the content. */
-  final class Listing {
-
-    private final Sink sink;
-
-    /** What is still to be listed. Each part lists a slice, and returns whether it was its last. */
-    private final ArrayDeque<BooleanSupplier> parts = new ArrayDeque<>();
-
-    private Listing(Sink sink) {
-      this.sink = sink;
-      RevisionSorter.Cursor old = sorter.cursor();
-      HistoryScan.Changes changes =
-          history.new Changes(view.compactRevision(), view.revision(), this::change);
-      TreeCursor<Lease> leases = view.leases().cursor(false);
-      TreeCursor<Lease> negativeLeases = view.leases().cursor(true);
-      parts.add(
-          () -> {
-            small.listBeforeKeys(sink);
-            sink.bucket("key".getBytes(StandardCharsets.US_ASCII));
-            return true;
-          });
-      parts.add(() -> oldVersions(old));
-      parts.add(changes::next);
-      parts.add(
-          () -> {
-            sink.bucket("lease".getBytes(StandardCharsets.US_ASCII));
-            return true;
-          });
-      parts.add(() -> leases(leases));
-      parts.add(() -> leases(negativeLeases)); // the file orders ids as unsigned numbers
-      parts.add(
-          () -> {
-            small.listAfterLeases(sink);
-            return true;
-          });
-    }
-
-    /** Lists a slice; returns whether it was the last. */
-    boolean next() {
-      BooleanSupplier part = parts.peek();
-      if (part != null && part.getAsBoolean()) {
-        parts.remove();
-      }
-      return parts.isEmpty();
-    }
-
-    private boolean oldVersions(RevisionSorter.Cursor at) {
-      long bytes = 0;
-      for (int entries = 0; entries < SLICE_ENTRIES && bytes < SLICE_BYTES; entries++) {
-        if (!at.next()) {
-          return true;
-        }
-        ByteBuffer payload = at.body();
-        bytes += payload.remaining();
-        sink.entry(entry.revision(at.main(), at.sub()), payload);
-      }
-      return false;
-    }
-
-    private long change(ChangeCursor at) {
-      ByteBuffer value = entry.value(at);
-      int byteCount = value.remaining();
-      sink.entry(entry.revision(at), value);
-      return byteCount;
-    }
-
-    private boolean leases(TreeCursor<Lease> at) {
-      for (int entries = 0; entries < SLICE_ENTRIES; entries++) {
-        if (!at.next()) {
-          return true;
-        }
-        SmallBuckets.listLease(at.value(), sink);
-      }
-      return false;
-    }
   }
 }

@@ -26,6 +26,15 @@ final class HistoryScan {
     this.history = history;
   }
 
+  /**
+   * Starts a scan of the versions that were written before the compact revision and are still
+   * visible at it. Those written at that revision are among the {@link Changes}.
+   */
+  Keys compactedVersions(VersionSink sink) {
+    long compacted = history.view().compactRevision();
+    return new Keys(compacted, at -> at.modRevision() == compacted ? 0 : sink.version(at));
+  }
+
   /** Takes the versions of keys. */
   interface VersionSink {
     /**

@@ -1,11 +1,9 @@
 package io.mooring.backup;
 
-import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.VersionCursor;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,27 +29,13 @@ public record KvHash(int hash, long compactRevision, long revision) {
 
   private static final byte[] BUCKET = "key".getBytes(StandardCharsets.US_ASCII);
 
-  /**
-   * Computes a hash in slices. Only the CRCs of the first group are sorted, not the versions
-   * themselves.
-   */
+  /** Computes a hash in slices. */
   static final class Scan implements AutoCloseable {
-
-    /** Length and CRC of an entry. */
-    private static final int DIGEST_BYTES = 2 * Integer.BYTES;
-
-    /** A CRC is much faster over one long array than over many short, read-only buffers. */
-    private static final int BLOCK_BYTES = 16 << 10;
 
     private final PinnedHistory pinned;
     private final long compactRevision;
     private final long revision;
-    private final RevisionSorter sorter;
-    private final CRC32C crc = new CRC32C();
-    private final Crc32cChain chain = new Crc32cChain();
-    private final StoredEntry entry = new StoredEntry();
-    private final ByteBuffer digest = ByteBuffer.allocate(DIGEST_BYTES);
-    private final ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
+    private final EntryCrc crc;
     private final HistoryScan history;
     private final HistoryScan.Changes changes;
 
@@ -59,108 +43,50 @@ public record KvHash(int hash, long compactRevision, long revision) {
     private HistoryScan.@Nullable Keys keys;
 
     private boolean keyFound;
-    private int sliceBytes;
 
     /**
      * Prepares a hash.
      *
      * @param pinned is closed with this object
      * @param revision a readable revision, or a negative one, at which nothing exists
-     * @param memoryBytes for the CRCs; each takes 24 bytes
-     * @param directory for those that take more
      */
     Scan(PinnedHistory pinned, long revision, int memoryBytes, Path directory) {
       this.pinned = pinned;
       this.compactRevision = pinned.view().compactRevision();
       this.revision = revision;
-      this.sorter = new RevisionSorter(memoryBytes, directory);
+      this.crc = new EntryCrc(memoryBytes, directory);
       this.history = new HistoryScan(pinned);
-      this.changes = history.new Changes(compactRevision + 1, revision, this::change);
+      this.changes = history.new Changes(compactRevision + 1, revision, crc::appendChange);
       this.keys =
           compactRevision > 1 && revision > 0 ? history.new Keys(revision, this::version) : null;
-      chain.append(crcOf(ByteBuffer.wrap(BUCKET), ByteBuffer.allocate(0)), BUCKET.length);
+      crc.append(ByteBuffer.wrap(BUCKET));
     }
 
     /** Reads a slice. Returns the hash after the last one, and null before. */
     @Nullable KvHash next() {
       HistoryScan.Keys reading = keys;
       if (reading == null) {
-        return hashChanges() ? new KvHash(chain.value(), compactRevision, revision) : null;
+        return changes.next() ? new KvHash(crc.value(), compactRevision, revision) : null;
       }
       if (reading.next()) {
         boolean again = !keyFound && revision > compactRevision;
         keyFound = true;
         keys = again ? history.new Keys(compactRevision, this::version) : null;
         if (!again) {
-          appendSorted();
+          crc.appendCollected();
         }
       }
       return null;
     }
 
-    private void appendSorted() {
-      for (RevisionSorter.Cursor at = sorter.cursor(); at.next(); ) {
-        ByteBuffer body = at.body();
-        int byteCount = body.getInt();
-        chain.append(body.getInt(), byteCount);
-      }
-    }
-
     private long version(VersionCursor at) {
       keyFound = true;
-      if (at.modRevision() > compactRevision) {
-        return 0;
-      }
-      ByteBuffer stored = entry.revision(at.modRevision(), at.modSub());
-      ByteBuffer payload = at.payload();
-      int byteCount = stored.remaining() + payload.remaining();
-      digest.clear().putInt(byteCount).putInt(crcOf(stored, payload));
-      sorter.add(at.modRevision(), at.modSub(), digest.flip());
-      return byteCount;
-    }
-
-    /** Changes arrive in order, so one CRC covers a whole slice. Returns true after the last. */
-    private boolean hashChanges() {
-      crc.reset();
-      sliceBytes = 0;
-      boolean last = changes.next();
-      hashBlock();
-      chain.append((int) crc.getValue(), sliceBytes);
-      return last;
-    }
-
-    private long change(ChangeCursor at) {
-      ByteBuffer stored = entry.revision(at);
-      ByteBuffer value = entry.value(at);
-      int byteCount = stored.remaining() + value.remaining();
-      if (block.remaining() < byteCount) {
-        hashBlock();
-      }
-      if (byteCount <= BLOCK_BYTES) {
-        block.put(stored).put(value);
-      } else {
-        crc.update(stored);
-        crc.update(value);
-      }
-      sliceBytes = Math.addExact(sliceBytes, byteCount);
-      return byteCount;
-    }
-
-    private void hashBlock() {
-      crc.update(block.flip());
-      block.clear();
-    }
-
-    private int crcOf(ByteBuffer first, ByteBuffer second) {
-      crc.reset();
-      crc.update(first);
-      crc.update(second);
-      return (int) crc.getValue();
+      return at.modRevision() > compactRevision ? 0 : crc.collect(at);
     }
 
     @Override
     public void close() {
-      sorter.close();
+      crc.close();
       pinned.close();
     }
   }

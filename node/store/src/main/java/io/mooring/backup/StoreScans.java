@@ -124,10 +124,9 @@ public final class StoreScans {
     if (history == null) {
       return Future.failedFuture(REFUSAL.exception());
     }
-    EtcdDatabase database = new EtcdDatabase(history, version, memoryBytes, directory);
-    DatabaseHash hash = new DatabaseHash(database);
+    DatabaseHash hash = new DatabaseHash(history, version, memoryBytes, directory);
     long beganNs = loop.nowNs();
-    return run(loop, ended, history::extend, hash::next, database::close)
+    return run(loop, ended, history::extend, hash::next, hash::close)
         .onSuccess(done -> meter.databaseHashNs.record(loop.nowNs() - beganNs));
   }
 
@@ -146,7 +145,7 @@ public final class StoreScans {
       return Future.failedFuture(REFUSAL.exception());
     }
     DatabaseStream stream =
-        new DatabaseStream(new EtcdDatabase(history, null, memoryBytes, directory), version);
+        new DatabaseStream(new EtcdDatabase(history, memoryBytes, directory), version);
     long beganNs = loop.nowNs();
     StoreVerifier verifier = new StoreVerifier(view.engine(), pins, loop::nowNs);
     return run(

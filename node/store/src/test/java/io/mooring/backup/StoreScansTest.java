@@ -1,5 +1,6 @@
 package io.mooring.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
@@ -25,6 +26,7 @@ import io.mooring.storage.memory.MemoryEngineProvider;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -32,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -109,6 +112,62 @@ class StoreScansTest {
           .containsExactlyElementsOf(keys);
       assertThat(BackupStatus.read(file).totalKey()).isEqualTo(keys.size());
     }
+  }
+
+  @Test
+  void theDatabaseHashIsTheCrcOfTheEntriesInABackup(@TempDir Path directory) throws Exception {
+    try (DirectConsensus member = new DirectConsensus(directory.resolve("member"))) {
+      member.applyNow(Commands.grant(7, 60));
+      // Key order is not revision order, and the sizes are on both sides of a block and a slice.
+      for (int valueBytes : List.of(9_000, 1_100_000, 0, 20_000, 9_001)) {
+        member.applyNow(Commands.put("old" + valueBytes, new byte[valueBytes], 7));
+      }
+      member.applyNow(Commands.put("atCompaction", "value"));
+      long compactRevision = member.view().revision();
+      for (int valueBytes : List.of(9_000, 9_001, 1_100_000, 1)) {
+        member.applyNow(Commands.put("old" + valueBytes, new byte[valueBytes], 0));
+      }
+      member.applyNow(Commands.delete("old0"));
+      assertHashMatchesBackup(member, directory);
+      member.applyNow(Commands.compact(compactRevision));
+      assertHashMatchesBackup(member, directory);
+    }
+  }
+
+  private void assertHashMatchesBackup(DirectConsensus member, Path directory) throws IOException {
+    CRC32C crc = new CRC32C();
+    EtcdDatabase.Sink sink =
+        new EtcdDatabase.Sink() {
+          @Override
+          public void bucket(byte[] name) {
+            crc.update(name);
+          }
+
+          @Override
+          public void entry(ByteBuffer key, ByteBuffer value) {
+            String name = UTF_8.decode(key.duplicate()).toString();
+            if (!name.equals("consistent_index") && !name.equals("term")) {
+              crc.update(key);
+              crc.update(value);
+            }
+          }
+        };
+    SmallBuckets small = new SmallBuckets(member.view(), "3.7.0"); // a backup has no version
+    small.listBeforeKeys(sink);
+    try (BoltReader backup = BoltReader.open(save(member, directory))) {
+      for (String bucket : List.of("key", "lease")) {
+        sink.bucket(bucket.getBytes(UTF_8));
+        backup.read(bucket, sink::entry);
+      }
+    }
+    small.listAfterLeases(sink);
+    StoreScans scans =
+        new StoreScans(
+            Resources.PROCESS, new MemoryAccount(128 << 20), reads::add, member.pins(), directory);
+
+    assertThat(resultOf(scans.databaseHash(loop, member.view(), "3.7.0", () -> false)))
+        .isEqualTo((int) crc.getValue());
+    assertThat(member.pins().count()).isZero();
   }
 
   @Test

@@ -1,0 +1,70 @@
+package io.mooring.backup;
+
+import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.machine.View;
+import io.mooring.machine.lease.Lease;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/** One pass over the buckets of an {@link EtcdDatabase}, in slices. */
+final class DatabaseListing {
+
+  private static final int SLICE_LEASES = 20_000;
+
+  private final EtcdDatabase.Sink sink;
+
+  /** The remaining parts. Each call lists a slice, and returns whether it was the part's last. */
+  private final ArrayDeque<BooleanSupplier> parts = new ArrayDeque<>();
+
+  /**
+   * Creates a pass.
+   *
+   * @param versions the parts that produce the entries of the {@code key} bucket
+   */
+  DatabaseListing(
+      View view, SmallBuckets small, EtcdDatabase.Sink sink, List<BooleanSupplier> versions) {
+    this.sink = sink;
+    TreeCursor<Lease> leases = view.leases().cursor(false);
+    TreeCursor<Lease> negativeLeases = view.leases().cursor(true);
+    parts.add(
+        () -> {
+          small.listBeforeKeys(sink);
+          sink.bucket("key".getBytes(StandardCharsets.US_ASCII));
+          return true;
+        });
+    parts.addAll(versions);
+    parts.add(
+        () -> {
+          sink.bucket("lease".getBytes(StandardCharsets.US_ASCII));
+          return true;
+        });
+    parts.add(() -> leases(leases));
+    parts.add(() -> leases(negativeLeases)); // the file orders IDs as unsigned numbers
+    parts.add(
+        () -> {
+          small.listAfterLeases(sink);
+          return true;
+        });
+  }
+
+  /** Lists a slice, and returns whether it was the last. */
+  boolean next() {
+    BooleanSupplier part = parts.peek();
+    if (part != null && part.getAsBoolean()) {
+      parts.remove();
+    }
+    return parts.isEmpty();
+  }
+
+  private boolean leases(TreeCursor<Lease> at) {
+    for (int entries = 0; entries < SLICE_LEASES; entries++) {
+      if (!at.next()) {
+        return true;
+      }
+      SmallBuckets.listLease(at.value(), sink);
+    }
+    return false;
+  }
+}
