@@ -317,6 +317,16 @@ class ConsulIT {
   }
 
   @Test
+  void aTagFilterDoesNotChangeTheWeights() {
+    consul.put(REGISTER, "{'Name':'pay','ID':'a','Tags':['v1']}");
+    consul.put(REGISTER, "{'Name':'pay','ID':'b','Weights':{'Passing':10}}");
+    assertThat(consul.get("health/service/pay")).contains("\"Passing\":100,");
+    assertThat(consul.get("health/service/pay?tag=v1"))
+        .contains("\"Passing\":100,")
+        .doesNotContain("\"ID\":\"b\"");
+  }
+
+  @Test
   void blockingQueriesLeaveConnectionsForOthers() {
     try (MooringCluster small =
         MooringCluster.builder().consul().flag("max-connections", "24").start()) {

@@ -156,7 +156,8 @@ public final class CatalogRoutes {
 
   private Future<HttpReply> oneService(Call call, Shape ofRoute) {
     String name = RegistryAccess.segment(call.requiredRest("service name"));
-    Shape shape = selected(call, ofRoute);
+    Shape shape = filtered(call, ofRoute);
+    Predicate<ServiceEntry> wanted = wanted(call);
     Namespace namespace = call.namespace();
     Part key = new Part(call.selector(), name);
     call.exchange()
@@ -188,7 +189,7 @@ public final class CatalogRoutes {
                   services.stream().mapToLong(Service::revision).max().orElseThrow(),
                   caches.names.lastDeparture(reading.view(), namespace, name));
           long index = Math.max(ofInstances, dated.revisions.ofNodes(services));
-          Supplier<byte[]> encode = () -> encode(entries(reading, services, call), shape);
+          Supplier<byte[]> encode = () -> encode(entries(reading, services, call, wanted), shape);
           return caches
               .parts
               .get(loop, key, dated.versionOf(services), encode)
@@ -388,7 +389,8 @@ public final class CatalogRoutes {
     List<byte[]> parts = new ArrayList<>();
     for (List<Service> services : caches.names.in(reading.view(), call.namespace()).values()) {
       String name = services.get(0).name();
-      Supplier<byte[]> encode = () -> encoder.encode(name, entries(reading, services, call));
+      Supplier<byte[]> encode =
+          () -> encoder.encode(name, entries(reading, services, call, entry -> true));
       parts.add(caches.parts.get(new Part(selector, name), dated.versionOf(services), encode));
     }
     return parts;
@@ -475,9 +477,10 @@ public final class CatalogRoutes {
   }
 
   /** Returns the entries of services whose names differ only in case. */
-  private static Stream<ServiceEntry> entries(Reading reading, List<Service> services, Call call) {
+  private static Stream<ServiceEntry> entries(
+      Reading reading, List<Service> services, Call call, Predicate<ServiceEntry> wanted) {
     String datacenter = call.settings().datacenter();
-    return entriesOf(reading, ListedInstance.allOf(services, reading, datacenter), call);
+    return entriesOf(reading, ListedInstance.allOf(services, reading, datacenter, wanted), call);
   }
 
   private static Stream<ServiceEntry> entriesOf(
@@ -490,15 +493,26 @@ public final class CatalogRoutes {
    * immediately.
    */
   private static Shape selected(Call call, Shape shape) {
+    Shape filtered = filtered(call, shape);
+    Predicate<ServiceEntry> wanted = wanted(call);
+    return entry -> wanted.test(entry) ? filtered.of(entry) : Stream.empty();
+  }
+
+  /** Applies the {@code filter} parameter, which is evaluated on the JSON. */
+  private static Shape filtered(Call call, Shape shape) {
     Predicate<JsonObject> filter = filterOf(call, shape);
+    return entry -> shape.of(entry).filter(filter);
+  }
+
+  /** Applies the parameters that can be evaluated before an entry is sorted and encoded. */
+  private static Predicate<ServiceEntry> wanted(Call call) {
     boolean onlyPassing = call.isTrue("passing");
     List<String> tags = call.all("tag").stream().filter(tag -> !tag.isEmpty()).toList();
     List<String> nodeMeta = call.all("node-meta");
     return entry -> {
       boolean healthy = !onlyPassing || entry.state() == State.PASSING;
       boolean tagged = tags.stream().allMatch(entry::hasTag);
-      boolean wanted = healthy && tagged && entry.node().hasMeta(nodeMeta);
-      return wanted ? shape.of(entry).filter(filter) : Stream.empty();
+      return healthy && tagged && entry.node().hasMeta(nodeMeta);
     };
   }
 

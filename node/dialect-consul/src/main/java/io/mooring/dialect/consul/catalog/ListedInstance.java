@@ -8,6 +8,7 @@ import io.mooring.dialect.consul.agent.ServiceEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * A lightweight handle for one instance in a Consul list. A {@link ServiceEntry} holds all of its
@@ -32,17 +33,29 @@ record ListedInstance(Named named, String node, String id, int weight) {
    * Uses the registered weights if their ratios match those of the catalog's weights, and the
    * catalog's weights otherwise. The ratios can differ because the default weight is 1 in Consul
    * and 100 in the catalog.
+   *
+   * @param wanted selects the entries to list; the others still affect the choice of weights
    */
-  static List<ListedInstance> allOf(List<Service> services, Reading reading, String datacenter) {
-    List<ListedInstance> all = new ArrayList<>();
+  static List<ListedInstance> allOf(
+      List<Service> services, Reading reading, String datacenter, Predicate<ServiceEntry> wanted) {
+    List<ListedInstance> listed = new ArrayList<>();
+    ListedInstance first = null;
+    boolean sameScale = true;
     for (Named named : reading.instances(services)) {
-      all.add(of(named, reading, datacenter));
+      ServiceEntry entry = ServiceEntry.of(named, reading, datacenter);
+      ListedInstance one = of(named, entry);
+      first = first == null ? one : first;
+      sameScale &= one.hasScaleOf(first);
+      if (wanted.test(entry)) {
+        listed.add(one);
+      }
     }
-    if (!all.stream().allMatch(one -> one.hasScaleOf(all.get(0)))) {
-      all.replaceAll(one -> new ListedInstance(one.named, one.node, one.id, one.catalogueWeight()));
+    if (!sameScale) {
+      listed.replaceAll(
+          one -> new ListedInstance(one.named, one.node, one.id, one.catalogueWeight()));
     }
-    all.sort(BY_NODE_AND_ID);
-    return all;
+    listed.sort(BY_NODE_AND_ID);
+    return listed;
   }
 
   /**
@@ -52,13 +65,12 @@ record ListedInstance(Named named, String node, String id, int weight) {
   static List<ListedInstance> onNode(List<Named> instances, Reading reading, String datacenter) {
     return instances.stream()
         .filter(named -> reading.selection().has(named.instance()))
-        .map(named -> of(named, reading, datacenter))
+        .map(named -> of(named, ServiceEntry.of(named, reading, datacenter)))
         .sorted(BY_SERVICE_AND_ID)
         .toList();
   }
 
-  private static ListedInstance of(Named named, Reading reading, String datacenter) {
-    ServiceEntry entry = ServiceEntry.of(named, reading, datacenter);
+  private static ListedInstance of(Named named, ServiceEntry entry) {
     int weight = entry.service().weights().passing();
     return new ListedInstance(named, entry.node().name(), entry.service().id(), weight);
   }

@@ -10,8 +10,8 @@ enum PlantedBug {
       "it.registry.model.RegistryModelIT#everyDoorDoesWhatItSaysToEveryKindOfInstance",
       "G1: CONSUL",
       "dialect.consul.catalog.ListedInstance",
-      "if (!all.stream().allMatch(one -> one.hasScaleOf(all.get(0)))) {",
-      "if (all.isEmpty()) {"),
+      "if (!sameScale) {",
+      "if (listed.isEmpty()) {"),
 
   /** The grace after an outage passes over Eureka's instances. */
   G2_NO_GRACE_FOR_EUREKA(
