@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * Packs an instance's version, URLs and metadata into one byte array, and unpacks them on demand.
@@ -85,6 +86,20 @@ final class Details {
       }
     }
     return false;
+  }
+
+  /** Returns whether the version, a URL or a metadata value matches. Builds no list or map. */
+  static boolean anyValueMatches(byte[] packed, Predicate<String> test) {
+    Details in = new Details(packed);
+    boolean found = test.test(in.text());
+    for (int urls = in.number(); urls > 0 && !found; urls--) {
+      found = test.test(in.text());
+    }
+    while (!found && in.position < packed.length) {
+      in.skipText();
+      found = test.test(in.text());
+    }
+    return found;
   }
 
   private static Details atMetadata(byte[] packed) {

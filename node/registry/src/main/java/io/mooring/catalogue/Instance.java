@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -223,6 +224,11 @@ public final class Instance {
   /** Returns the metadata, sorted by key. */
   public Map<String, String> metadata() {
     return Details.metadata(details);
+  }
+
+  /** Returns whether the version, a URL or a metadata value matches. */
+  boolean anyDetailMatches(Predicate<String> test) {
+    return Details.anyValueMatches(details, test);
   }
 
   /** Returns whether the metadata contains an entry. Both arguments are UTF-8. */

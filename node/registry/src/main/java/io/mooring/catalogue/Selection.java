@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,11 +51,7 @@ public final class Selection {
    */
   public Selection containing(String text) {
     Predicate<String> found = contains(text);
-    return and(
-        instance ->
-            Stream.of(instance.id(), instance.version()).anyMatch(found)
-                || instance.urls().stream().anyMatch(found)
-                || instance.metadata().values().stream().anyMatch(found));
+    return and(instance -> found.test(instance.id()) || instance.anyDetailMatches(found));
   }
 
   /** Returns a predicate that tests for a substring, ignoring case. */

@@ -94,6 +94,9 @@ class CatalogueApiTest {
     assertThat(api.each("instances?meta=zone=a=;b", "service")).containsExactly("list-b");
     assertThat(api.each("instances?meta=zone=east&meta=zone=west", "id")).isEmpty();
     assertThat(api.each("instances?service=list-a&search=WEST", "id")).containsExactly("2");
+    assertThat(api.each("instances?service=list-a&search=://", "id"))
+        .containsExactly("1", "2", "3");
+    assertThat(api.each("instances?service=list-a&search=zone", "id")).as("a name").isEmpty();
     assertThat(api.each("instances?service=list-a&id=3&status=UP", "id")).containsExactly("3");
     assertThat(api.each("instances?service=list-a&status=DOWN", "id")).isEmpty();
     assertThat(api.each("instances?service=list-", "id")).isEmpty();
