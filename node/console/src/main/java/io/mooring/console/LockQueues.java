@@ -107,8 +107,8 @@ final class LockQueues {
     int end = key.length > MAX_KEY_BYTES ? -1 : lastSlash(key, key.length);
     // The Java client formats the lease ID as unsigned, whereas Go and the Lock service use a sign.
     if (end <= 0
-        || !(endsWith(key, end, Long.toString(leaseId, 16))
-            || (leaseId < 0 && endsWith(key, end, Long.toHexString(leaseId))))) {
+        || !(endsWith(key, end, Long.toHexString(leaseId))
+            || (leaseId < 0 && endsWith(key, end, Long.toString(leaseId, 16))))) {
       return null;
     }
     int before = lastSlash(key, end);
