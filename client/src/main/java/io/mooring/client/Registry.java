@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -157,9 +158,18 @@ public final class Registry {
         .toList();
   }
 
+  /** Keys are sorted, so once a service is found, its other keys are skipped without decoding. */
   private static void addNames(String directory, GetResult keys, Set<String> names) {
+    Bytes lastService = null;
     for (KeyValue found : keys.keyValues()) {
-      RegistryFormat.serviceOf(directory, found.key()).ifPresent(names::add);
+      if (lastService != null && found.key().startsWith(lastService)) {
+        continue;
+      }
+      Optional<String> name = RegistryFormat.serviceOf(directory, found.key());
+      if (name.isPresent()) {
+        names.add(name.get());
+        lastService = Bytes.of(NamespaceKeys.prefix(directory, name.get()));
+      }
     }
   }
 
