@@ -18,7 +18,7 @@ import java.util.Locale;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** A run of {@code mooring bench}, from its plan to the finished page. */
+/** One run of {@code mooring bench}: executes a {@link Plan} and writes the report. */
 public final class Benchmark {
 
   private static final double CEILING_SECONDS = 3;
@@ -41,12 +41,13 @@ public final class Benchmark {
   }
 
   /**
-   * Runs the loads and writes the page.
+   * Runs the workloads and writes the report.
    *
-   * @param commandLine what the page gives as the way to repeat the run
-   * @param ignored takes each option that has no effect, and the reason
-   * @throws IllegalArgumentException names the load or option that is wrong, and what is allowed
-   * @throws IOException when no target is left; the page then has what was measured before
+   * @param commandLine the command that the report shows for reproducing the run
+   * @param ignored receives each option that has no effect, with the reason
+   * @throws IllegalArgumentException if a workload or option is invalid; the message names it and
+   *     says what is allowed
+   * @throws IOException if every target has failed; the report then contains the results so far
    */
   public static void run(
       List<String> loads,
@@ -117,7 +118,7 @@ public final class Benchmark {
     return number + " " + noun + (number == 1 ? "" : "s");
   }
 
-  /** Warms up the load generator, and measures the most that it can do on this machine. */
+  /** Warms up the load generator and measures its maximum throughput on this machine. */
   private void measureCeiling(Connector connector) throws IOException {
     progress.step("calibrating the load generator");
     Setup setup = plan.steps.get(0).setup();
@@ -151,7 +152,10 @@ public final class Benchmark {
     interruption.clear();
   }
 
-  /** The shutdown hook gets a copy, since this thread goes on measuring while the hook runs. */
+  /**
+   * Gives the shutdown hook a copy of the results so far, because this thread keeps measuring while
+   * the hook runs.
+   */
   private void keepResults() {
     Report part = results.partialReport();
     if (part.hasResults()) {
@@ -159,7 +163,7 @@ public final class Benchmark {
     }
   }
 
-  /** Prints first, so that a file that cannot be written does not lose the results. */
+  /** Prints the results before writing the files, so that a failed write does not lose them. */
   private void publish(Report report) throws IOException {
     out.print(TextReport.of(report));
     Path page = report.write(plan.run.output(), plan.run.markdown());

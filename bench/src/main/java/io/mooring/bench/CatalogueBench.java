@@ -20,8 +20,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * What the catalogue and DNS give and cost. Each target gets two members with the same keys: one
- * with the catalogue and DNS, and one without.
+ * Measures the performance and overhead of the catalog and DNS. Each target gets two standalone
+ * members with the same keys: one with the catalog and DNS enabled, and one without.
  */
 @Command(
     name = "catalogue",
@@ -33,7 +33,7 @@ final class CatalogueBench extends Workload {
 
   private static final int LOADING_SECONDS = 300;
 
-  /** The loops of DNS and of the catalogue are small, and soon compiled. */
+  /** The hot paths of DNS and the catalog are small, so the JIT compiles them quickly. */
   private static final int SHORT_WARM_UP_SECONDS = 2;
 
   @Option(names = "--instances", description = "Number of instances, 100 per service [100000]")
@@ -131,10 +131,10 @@ final class CatalogueBench extends Workload {
   private void measurePuts(String target, Subject on, Subject off) throws IOException {
     List<Subject> both = List.of(on, off);
     for (Subject subject : both) {
-      // Both for the same time: a store with more history is slower.
+      // Warm up both for the same time, because a store with more history is slower.
       progress.step(subject.name() + ": warming up");
       subject.put(warmUp.mostSeconds(), Load.Progress.NONE);
-      subject.compactionWarnings(); // those of a warm-up do not count
+      subject.compactionWarnings(); // discard warnings from the warm-up
     }
     for (int round = 0; round < turns.rounds(); round++) {
       turns.announce("catalogue: puts", round, target);

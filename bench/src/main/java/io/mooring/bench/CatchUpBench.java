@@ -14,8 +14,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Measures what writers lose to a watcher that is far behind. A round has two phases of puts: one
- * alone, and one in which a watcher reads the history as fast as the target sends it.
+ * Measures how much a lagging watcher reduces put throughput. Each round has two phases of puts:
+ * one without a watcher, and one in which a watcher reads history as fast as the target sends it.
  */
 @Command(
     name = "catch-up",
@@ -53,7 +53,8 @@ final class CatchUpBench extends RoundsWorkload {
         throw new IOException(target + " rejected all puts: " + puts.failures().keySet());
       }
     }
-    // Without the watcher here, its code would be compiled during the rounds and count as its cost.
+    // Include the watcher in the warm-up. Otherwise its code path would be JIT-compiled during the
+    // rounds and counted as the watcher's cost.
     try (KeyWatchers unused = watch(subject)) {
       warmUp.run(subject.target, trend -> put(subject, warmUp.mostSeconds(), trend));
     }
@@ -64,7 +65,7 @@ final class CatchUpBench extends RoundsWorkload {
     String target = subject.name();
     Subject.awaitRest(all);
     alone.add(target, putRate(subject));
-    Subject.awaitRest(all); // or the second phase would pay for the first one's writes
+    Subject.awaitRest(all); // don't charge the first phase's writes to the second
     try (KeyWatchers watch = watch(subject)) {
       disturbed.add(target, putRate(subject));
       events.add(target, watch.events() / seconds);
@@ -95,7 +96,7 @@ final class CatchUpBench extends RoundsWorkload {
     return puts.succeededCalls() / seconds;
   }
 
-  /** Without compaction, since the watcher needs the history. */
+  /** Sends puts without compacting, because the watcher needs the history. */
   private static Recorder put(Subject subject, double seconds, Load.Progress watcher)
       throws IOException {
     return subject.load().run(Mix.parse("put", subject.space), 0, seconds, watcher);

@@ -16,7 +16,10 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** What health checks cost a cluster of three, and how soon a dead instance leaves DNS. */
+/**
+ * Measures the CPU cost of health checks on a three-member cluster, and how quickly a failed
+ * instance is removed from DNS.
+ */
 @Command(
     name = "checks",
     header = "CPU cost of health checks, and failure detection time",

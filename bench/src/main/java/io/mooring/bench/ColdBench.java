@@ -11,8 +11,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Measures the first seconds of new processes, in which a JVM still compiles the program. Each
- * round starts the members on empty directories, and sends puts from the moment at which all serve.
+ * Measures throughput right after startup, while the JIT compiler is still warming up. Each round
+ * starts the members with empty data directories and sends puts as soon as all are ready.
  */
 @Command(
     name = "cold",
@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 final class ColdBench extends RoundsWorkload {
   private static final int FIRST_SECONDS = 10;
 
-  /** How long the puts of one round last. */
+  /** Duration of the puts in one round. */
   private static final int ROUND_SECONDS = FIRST_SECONDS + 2;
 
   @Option(names = "--seconds", description = "Time spent warming up the load generator [3s]")

@@ -16,7 +16,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Heartbeats, lists, blocking queries, puts and sessions in Consul's protocol. */
+/** Measures heartbeats, lists, blocking queries, puts and sessions through the Consul API. */
 @Command(
     name = "consul",
     header = "Consul API: heartbeats, lists, blocking queries, puts and sessions",
@@ -30,7 +30,7 @@ final class ConsulBench extends DialectBench {
   private static final OtherRegistry CONSUL = OtherRegistry.CONSUL;
   private static final int WAKE_WARM_UPS = 2;
 
-  /** The time in which the server takes in the blocking queries. */
+  /** Time allowed for the server to accept the blocking queries. */
   private static final int SETTLE_MS = 2_000;
 
   @Option(
@@ -78,7 +78,10 @@ final class ConsulBench extends DialectBench {
     }
   }
 
-  /** Queries wait for a service that has one instance. The first rounds are a warm-up. */
+  /**
+   * Measures how long a change takes to wake all blocking queries on a service with one instance.
+   * The first rounds are a warm-up.
+   */
   private void wake(HttpCalls calls, Server server) throws IOException {
     int number = (instances / OtherRegistry.PER_SERVICE + 1) * OtherRegistry.PER_SERVICE;
     Call list = CONSUL.list(server.port(), number);

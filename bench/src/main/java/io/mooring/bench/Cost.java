@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What a target takes of the machine under full load, and whether something else than the target
- * was the limit meanwhile.
+ * Measures a target's resource use under full load, and detects whether the load generator or other
+ * processes limited the result.
  */
 final class Cost {
 
@@ -28,14 +28,14 @@ final class Cost {
   private static final double BUSY_SHARE = 0.1;
   private static final double GENERATOR_LIMIT = 0.9;
 
-  /** Full load for some seconds. */
+  /** A phase at full load. */
   @FunctionalInterface
   interface FullLoad {
-    /** Returns how many requests or events there were. */
+    /** Runs the phase and returns the number of requests or events. */
     long run() throws IOException;
   }
 
-  /** What has been used until one moment. */
+  /** Cumulative resource use at one point in time. */
   private final class Reading {
     final long timeNs = System.nanoTime();
     final Machine.Clock machine = Machine.Clock.read();
@@ -83,7 +83,7 @@ final class Cost {
   private final Set<String> generatorWasLimit = new LinkedHashSet<>();
 
   /**
-   * Creates metrics without values.
+   * Creates empty metrics.
    *
    * @param unit what is counted, such as {@code request}
    */
@@ -95,8 +95,9 @@ final class Cost {
   }
 
   /**
-   * Measures one target while the others rest, lets it settle, and returns its throughput. The time
-   * in which all cores would do the work that it has left behind counts as part of the load.
+   * Measures one target while the others are idle, waits for its deferred work, and returns its
+   * throughput. The CPU time of the deferred work, divided by the number of cores, is added to the
+   * duration of the phase.
    */
   double rate(Subject subject, List<Subject> all, double seconds, boolean writes, FullLoad load)
       throws IOException {
@@ -128,7 +129,7 @@ final class Cost {
   private void addCosts(String target, long count, Reading start, Reading end) {
     cpu.add(target, (end.usage.cpuMs() - start.usage.cpuMs()) * 1_000 / count);
     ThreadTimes used = end.threads.since(start.threads);
-    // The work of Go moves from thread to thread, so theirs says nothing.
+    // Go moves work between threads, so etcd's busiest thread is meaningless.
     OfThread thread = target.equals(Targets.ETCD) ? null : used.busiest().orElse(null);
     if (thread != null) {
       busiestThread.add(target, 100 * used.share(thread));
@@ -136,7 +137,7 @@ final class Cost {
     }
   }
 
-  /** Runs a load and returns its result. Measures only what other programs do meanwhile. */
+  /** Runs a phase and returns its result, recording only the CPU use of other processes. */
   long watchMachine(Subject subject, List<Subject> all, FullLoad load) throws IOException {
     Reading start = new Reading(subject, all);
     long result = load.run();
@@ -146,14 +147,15 @@ final class Cost {
 
   private void noteOtherWork(Reading start, Reading end) {
     double total = end.machine.total() - start.machine.total();
-    // The time of a member that was restarted meanwhile would count as that of another program.
+    // Skip a phase in which a member restarted, since its CPU time would count as another
+    // process's.
     if (start.members.equals(end.members) && total > 0) {
       double ours = (end.oursMs - start.oursMs) / (end.msSince(start) * CORES);
       otherWork.add((end.machine.busy() - start.machine.busy()) / total - ours);
     }
   }
 
-  /** Forgets a round that does not count, beyond the {@link #metrics}. */
+  /** Discards a warm-up round's state, except for the {@link #metrics}, which the caller clears. */
   void clear() {
     compilerMsPerSecond.clear();
     otherWork.clear();
@@ -171,7 +173,7 @@ final class Cost {
     return List.of(cpu, memory, ownMemory, written, busiestThread, busiestTime, ceiling);
   }
 
-  /** Returns a warning if other programs have used the machine. */
+  /** Returns a warning if other processes used a significant share of the CPU. */
   List<String> otherWork() {
     double others = otherWork.stream().mapToDouble(share -> share).average().orElse(0);
     return others <= BUSY_SHARE
@@ -181,7 +183,7 @@ final class Cost {
                 .formatted(Math.round(100 * others)));
   }
 
-  /** Returns the warnings that can void an answer, for a load of so many rounds. */
+  /** Returns the warnings that can make the verdict unreliable, given the number of rounds. */
   Map<Doubt, String> doubts(int rounds) {
     Map<Doubt, String> doubts = new EnumMap<>(Doubt.class);
     if (rounds == 1) {
@@ -193,7 +195,7 @@ final class Cost {
     return doubts;
   }
 
-  /** Returns a warning if the load generator was the limit. */
+  /** Returns a warning if the load generator was the bottleneck. */
   List<String> warnings() {
     String warning =
         "The load generator was the bottleneck for %s. If there are idle cores, try --threads %s.";

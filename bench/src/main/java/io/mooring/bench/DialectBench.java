@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * One member in the protocol of another registry, beside a real server of that. Heartbeats and
- * lists are alike in both protocols; the writes are those of the subclass.
+ * Measures one member through a compatibility API, optionally alongside a real Eureka or Consul
+ * server. Heartbeats and lists are measured the same way for both APIs; subclasses supply the
+ * writes.
  */
 abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulBench {
 
@@ -34,10 +35,10 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
   private static final int READY_SECONDS = 120;
   private static final int POLL_MS = 200;
 
-  /** A part of the load that can be measured alone. */
+  /** A part of the workload that {@code --jobs} can select. */
   enum Job {
     HEARTBEATS,
-    /** For Consul also blocking queries. */
+    /** For Consul, this includes blocking queries. */
     LISTS,
     WRITES
   }
@@ -83,10 +84,10 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
     this.protocol = protocol;
   }
 
-  /** Waits until the lists of a server have all instances. */
+  /** Waits until the server lists all instances. */
   abstract void awaitLists(HttpCalls calls, int port) throws IOException;
 
-  /** Measures what only this protocol reads, on the member alone. */
+  /** Measures reads that are specific to this API. Runs only against the Mooring member. */
   void measureOwnReads(HttpCalls calls, Server member) throws IOException {}
 
   abstract void warmUpWrites(Server server) throws IOException;
@@ -119,14 +120,14 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
         compare(servers, this::warmUpHeartbeatsAndLists, this::measureHeartbeatsAndLists);
       }
       measureOwnReads(calls, servers.get(0));
-      // Last, since they grow the heaps.
+      // Writes run last, because they grow the servers' heaps.
       if (has(Job.WRITES)) {
         compare(servers, this::warmUpWrites, server -> measureWrites(calls, server));
       }
     }
   }
 
-  /** Returns the report, with the sentences and the metrics of the protocol. */
+  /** Builds the report section, adding the subclass's description and metrics. */
   final Section report(String ownDescription, List<Metric> ownMetrics) {
     String description =
         Text.format(
@@ -150,7 +151,7 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
     return new Server(protocol.word(), peer.port(), List.of(peer.process().pid()));
   }
 
-  /** Warms the servers up, and gives each a turn in every round. Another one begins each round. */
+  /** Warms up the servers, then measures each once per round, rotating which goes first. */
   private void compare(List<Server> servers, Turns.Turn<Server> prepare, Turns.Turn<Server> measure)
       throws IOException {
     for (Server server : servers) {
@@ -188,14 +189,14 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
     until(calls, protocol.register(port, 0, TTL_SECONDS), reply -> true);
   }
 
-  /** Registers the instances, and waits until the lists have them. */
+  /** Registers the instances and waits until all are listed. */
   private void fill(HttpCalls calls, int port) throws IOException {
     awaitReady(calls, port);
     calls.forAll(LANES, instances, i -> calls.expect(protocol.register(port, i, TTL_SECONDS)));
     awaitLists(calls, port);
   }
 
-  /** Waits until the list that has an instance has so many in all. */
+  /** Waits until the list that contains {@code instance} has {@code expected} healthy instances. */
   final void awaitList(HttpCalls calls, int port, int instance, int expected) throws IOException {
     until(calls, protocol.list(port, instance), body -> protocol.count(body) == expected);
   }
@@ -216,12 +217,12 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
         trend -> rate(server, call, untilWarm(trend)));
   }
 
-  /** Ends a load when its trend says so, or after the longest warm-up. */
+  /** Stops a phase when {@code trend} allows it, or at the maximum warm-up time. */
   final Load.Progress untilWarm(Load.Progress trend) {
     return (elapsed, count) -> trend.mayStop(elapsed, count) || elapsed >= warmUp.mostSeconds();
   }
 
-  /** Sends the requests of all instances in turn, and returns the replies a second. */
+  /** Cycles through one request per instance, and returns the responses per second. */
   private double rate(Server server, IntFunction<Call> call, Load.Progress until)
       throws IOException {
     try (DialectWrites requests = new DialectWrites(server.port)) {

@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
 
-/** Heartbeats, lists and registrations in Eureka's protocol. */
+/** Measures heartbeats, lists and registrations through the Eureka API. */
 @Command(
     name = "eureka",
     header = "Eureka API: heartbeats, lists, registrations and memory",
@@ -22,7 +22,7 @@ final class EurekaBench extends DialectBench {
 
   private static final OtherRegistry EUREKA = OtherRegistry.EUREKA;
 
-  /** A batch of registrations has this multiple of the instances that stay registered. */
+  /** Size of a registration batch, as a multiple of the instances that stay registered. */
   private static final int BATCH_FACTOR = 10;
 
   private final Metric firstRegistrations =
@@ -56,7 +56,7 @@ final class EurekaBench extends DialectBench {
     }
   }
 
-  /** Each server runs alone, and is measured as soon as it has taken one registration. */
+  /** Starts one server at a time, and measures it as soon as it has accepted one registration. */
   private void measureNewServers(HttpCalls calls, Subject subject) throws IOException {
     int port = RegistryServer.freePort();
     try (Subject member = startMember(subject, port)) {
@@ -80,7 +80,7 @@ final class EurekaBench extends DialectBench {
   @Override
   void warmUpWrites(Server server) throws IOException {
     try (DialectWrites writes = new DialectWrites(server.port())) {
-      // The two batches take turns, at different rates.
+      // The two batches alternate at different rates, so throughput shows no usable trend.
       List<List<byte[]>> batches =
           List.of(
               writes.registrations(EUREKA, instances, batchSize()),
@@ -92,7 +92,10 @@ final class EurekaBench extends DialectBench {
     }
   }
 
-  /** Each batch is deregistered outside the measured time, so that its instances are new again. */
+  /**
+   * Deregisters each batch outside the timed section, so that every registration is of a new
+   * instance.
+   */
   @Override
   void measureWrites(HttpCalls calls, Server server) throws IOException {
     try (DialectWrites writes = new DialectWrites(server.port())) {

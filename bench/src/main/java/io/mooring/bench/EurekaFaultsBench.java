@@ -17,7 +17,7 @@ import java.util.function.IntFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Many Eureka instances keep renewing on three members while the leader is killed. */
+/** Kills the leader of a three-member cluster while many Eureka instances send heartbeats. */
 @Command(
     name = "eureka-faults",
     header = "Eureka API: heartbeats during a leader failure",
@@ -104,7 +104,10 @@ final class EurekaFaultsBench extends Workload {
     memory.add(target, privateKib * 1024.0);
   }
 
-  /** Renews, within one interval, those whose registrations have certainly ended. */
+  /**
+   * Sends one heartbeat per instance, spread over one interval. While registration is still in
+   * progress, skips the newest instances, whose registrations may not have completed.
+   */
   private Future<?> renewAll(HttpCalls calls) {
     int count = registered.get() == instances ? instances : registered.get() * 9 / 10;
     long startNs = System.nanoTime();
@@ -120,7 +123,7 @@ final class EurekaFaultsBench extends Workload {
         : calls.repeat(LANES, i -> i < count && !ended, renew);
   }
 
-  /** Tries one member after the other, as Eureka's client does. */
+  /** Sends a request, failing over from one member to the next as Eureka's client does. */
   private Future<Integer> anywhere(HttpCalls calls, int turn, IntFunction<HttpCalls.Call> call) {
     return calls
         .send(call.apply(ports.get(turn % MEMBERS)))

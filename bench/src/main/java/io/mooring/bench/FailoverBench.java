@@ -12,8 +12,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Kills the leader of a cluster, waits until another member answers a put, and measures how fast
- * the new leader is at first. It has only followed so far, so a JVM has not compiled its new work.
+ * Kills the leader, waits until another member accepts a put, and measures the new leader's initial
+ * throughput. That member has only been a follower, so the JIT has not yet compiled its leader code
+ * paths.
  */
 @Command(
     name = "failover",
@@ -72,7 +73,7 @@ final class FailoverBench extends RoundsWorkload {
     after.add(servers.name(), rateInLastSecond(subject, AFTER_SECONDS));
     servers.startMember(leader);
     subject.awaitReturn();
-    subject.awaitWrite(servers.endpoints().get(leader)); // it has caught up
+    subject.awaitWrite(servers.endpoints().get(leader)); // wait until it has caught up
   }
 
   private double rateInLastSecond(Subject subject, double seconds) throws IOException {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 
-/** Starts new members on empty directories, and measures how fast they take all keys. */
+/** Starts members with empty data directories, and measures how fast they load all keys. */
 @Command(
     name = "fill",
     header = "Bulk loading into an empty cluster",

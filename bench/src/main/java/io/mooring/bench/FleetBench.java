@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** A registry's own work: many connections that come and go, and changes with many watchers. */
+/** Measures typical registry work: many short-lived connections, and changes with many watchers. */
 @Command(
     name = "fleet",
     header = "A registry with 1,000 clients, at saturation or under normal load",
@@ -54,7 +54,7 @@ final class FleetBench extends RegistryPreset {
 
   private record Job(Metric rate, Metric cpuTime) {}
 
-  /** Begins some work, whose result is how much it has done. */
+  /** Starts an asynchronous phase, whose future yields the number of operations completed. */
   private interface Work extends Supplier<CompletableFuture<? extends Number>> {}
 
   FleetBench(Setup setup) {
@@ -97,7 +97,7 @@ final class FleetBench extends RegistryPreset {
     }
   }
 
-  /** Starts new members, and returns their clients, which have not connected yet. */
+  /** Starts new members and returns a scenario whose clients have not connected yet. */
   RegistryScenario start(Subject subject, List<Subject> all) throws IOException {
     all.forEach(one -> one.servers().dismiss());
     subject.startEmpty();
@@ -149,8 +149,8 @@ final class FleetBench extends RegistryPreset {
   }
 
   /**
-   * Runs all jobs until the compilers rest. The jobs share code, so one that is new to a member
-   * makes it compile the others again.
+   * Repeats all jobs until the JIT compilers are idle, up to {@link #MOST_WARM_UP_PASSES} times.
+   * The jobs share code, so a member's first run of one job makes it recompile code for the others.
    */
   private void warmUp(Subject subject, Collection<Work> jobs) throws IOException {
     List<Long> members = subject.target.processes();

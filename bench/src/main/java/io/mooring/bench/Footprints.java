@@ -30,7 +30,10 @@ final class Footprints {
     this.memberNames = memberNames;
   }
 
-  /** One measurement stands for all points of the timelines that a backup has delayed. */
+  /**
+   * Samples each member's disk, memory and open files. If a backup has delayed sampling, this
+   * sample fills all {@code points} overdue points of the timelines.
+   */
   void sample(int third, int points) throws IOException {
     List<Long> pids = servers.processes();
     for (int member = 0; member < pids.size(); member++) {
@@ -42,7 +45,7 @@ final class Footprints {
     }
   }
 
-  /** Pauses each member for a full collection. */
+  /** Samples each member's live heap, which pauses the member for a full GC. */
   void sampleHeap(int third) {
     List<Long> pids = servers.processes();
     for (int member = 0; member < pids.size(); member++) {
@@ -63,7 +66,7 @@ final class Footprints {
     peaks[third] = Math.max(peaks[third], value);
   }
 
-  /** Reports the peaks and their growth. A short run has no sample in some thirds. */
+  /** Reports the peaks and their growth. In a short run, some thirds may have no samples. */
   void report() {
     String growth = "last third of the run, as a percentage of the middle third";
     peaksByThird.forEach(

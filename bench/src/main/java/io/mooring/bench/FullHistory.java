@@ -12,15 +12,21 @@ import java.util.function.IntPredicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
-/** Fills the quota of a registry with history, and measures what that history costs. */
+/** Fills a registry's quota with history, and measures the cost of that history. */
 final class FullHistory {
 
-  /** The fill ends here. Without a twelfth of that, the history is at its margin. */
+  /**
+   * Fraction of the quota at which filling stops. Compacting a twelfth of the fill then leaves the
+   * history at the margin of size-based compaction.
+   */
   private static final double FULL = 0.95;
 
   private static final int TIMED_DROP_PART = 12;
 
-  /** With less free space in its file, a defragmentation of lmdb would return at once. */
+  /**
+   * Fraction of the quota to compact down to before defragmenting. With less free space in its
+   * file, defragmenting {@code lmdb} would return immediately.
+   */
   private static final double DEFRAGMENTED = 0.65;
 
   private static final int DROP_STEPS = 25;
@@ -31,12 +37,15 @@ final class FullHistory {
   private static final String COMPACTION_MS =
       "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_sum";
 
-  /** They outlast the compilers, and the leases that the first of them leaves to lapse. */
+  /**
+   * Enough rounds for JIT compilation to finish, and for the leases abandoned in the first round to
+   * expire.
+   */
   private static final int WARM_UP_ROUNDS = 4;
 
   private static final int ROUNDS = 3;
 
-  /** A round writes at most this part of the quota, since nothing is dropped meanwhile. */
+  /** A round writes at most the quota divided by this, because nothing is compacted during it. */
   private static final int ROUND_PART = 64;
 
   private final RoutineWork work;
@@ -44,13 +53,13 @@ final class FullHistory {
   private final Subject members;
   private final Progress progress;
 
-  // Of the fill.
+  // The revision range and size of the fill.
   private long firstRevision;
   private long lastRevision;
   private long filledBytes;
   private long droppedBytes;
 
-  /** Takes a registry whose members do not compact for space yet. */
+  /** Size-based compaction must still be disabled on the registry's members. */
   FullHistory(RegistryScenario registry, Progress progress) {
     this.registry = registry;
     this.members = registry.cluster;
@@ -68,7 +77,8 @@ final class FullHistory {
     try (PastInstances past = new PastInstances(members.connector, members.endpoint())) {
       for (Use use = fullest(); use.part() < FULL; use = fullest()) {
         progress.now(Text.format("filling, %.0f %%", 100 * use.part()));
-        // A record takes more than its size, most of all on the heap.
+        // Write at most a quarter of the remaining space, because a record uses more than its size,
+        // especially on the heap.
         long bytes = (long) (use.limitBytes * Math.min(0.1, (1 - use.part()) / 4));
         await(past.write(bytes));
         filledBytes += bytes;
@@ -78,7 +88,10 @@ final class FullHistory {
     lastRevision = members.revision();
   }
 
-  /** Compacts at rest, and returns the microseconds of each member for a dropped MiB. */
+  /**
+   * Compacts part of the fill while the cluster is idle, and returns each member's compaction time
+   * in microseconds per MiB.
+   */
   List<Double> timeDrop() throws IOException {
     long bytes = filledBytes / TIMED_DROP_PART;
     List<Double> beforeMs = compactionMs();
@@ -105,9 +118,9 @@ final class FullHistory {
   }
 
   /**
-   * Returns how many instances are replaced in a second, in each round. After the fill, a round
-   * includes dropping as much history as it has written. The members' own drops are minutes apart,
-   * so a round would have all of one or nothing.
+   * Returns the instances replaced per second in each round. After the fill, each round also
+   * compacts as much history as it wrote. The members' automatic compactions are minutes apart, so
+   * a round would otherwise include either a whole one or none.
    */
   List<Double> bestRates(int seconds) throws IOException {
     progress.now("measuring peak throughput");
@@ -124,13 +137,14 @@ final class FullHistory {
       rates.add(rate);
       progress.now(Text.format("peak throughput %,.0f/s in round %d", rate, rates.size()));
     }
-    // The fill's compaction must not pass a watcher.
+    // Let the watchers catch up, so that the fill doesn't compact revisions they still need.
     await(registry.clients.outcome(RegistryScenario.LOSS_TIMEOUT_SECONDS));
     return rates.subList(WARM_UP_ROUNDS, rates.size());
   }
 
   /**
-   * Drops history in small steps, since the revisions of the fill are far larger than later ones.
+   * Compacts until usage falls to {@link #DEFRAGMENTED}. It uses small steps, because the fill's
+   * revisions are far larger than later ones.
    */
   void leaveFreePages() throws IOException {
     long newest = members.revision();
@@ -142,7 +156,7 @@ final class FullHistory {
     }
   }
 
-  /** What a member has of its quota, or of its limit of heap. */
+  /** A member's usage of its quota or heap limit. */
   private record Use(double usedBytes, double limitBytes) {
     double part() {
       return usedBytes / limitBytes;
@@ -152,7 +166,7 @@ final class FullHistory {
   private Use fullest() throws IOException {
     Use fullest = new Use(0, 1);
     for (int member = 0; member < members.target.endpoints().size(); member++) {
-      members.awaitWrite(members.target.endpoints().get(member)); // it may lag
+      members.awaitWrite(members.target.endpoints().get(member)); // wait for it to catch up
       ToDoubleFunction<String> metrics = registry.metrics(member);
       Use use =
           new Use(

@@ -11,7 +11,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** What it costs to bound the history by space instead of by age. */
+/** Compares peak throughput under size-based and age-based compaction. */
 @Command(
     name = "history",
     header = "Peak throughput under size-based and age-based compaction",

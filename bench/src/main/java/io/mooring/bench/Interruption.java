@@ -11,12 +11,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acts when the program is ended by Ctrl-C or {@code kill}: stops what the benchmark has started,
- * says what that was, and writes the results so far. Only {@code kill -9} gives no chance to do so.
+ * Handles Ctrl-C and {@code kill} with a shutdown hook, which stops everything the benchmark
+ * started, prints what it stopped, and writes the results so far. Only {@code kill -9} bypasses it.
  */
 final class Interruption implements AutoCloseable {
 
-  /** Writes files, which must be complete or not be there. */
+  /** Writes report files, each of which must be either complete or absent. */
   @FunctionalInterface
   interface Writing {
     void run() throws IOException;
@@ -35,7 +35,7 @@ final class Interruption implements AutoCloseable {
     this.progress = progress;
   }
 
-  /** Starts to watch for the end of the program. */
+  /** Installs the shutdown hook. */
   static Interruption watch(PrintStream out, Progress progress) {
     Interruption interruption = new Interruption(out, progress);
     Runtime.getRuntime().addShutdownHook(interruption.hook);
@@ -43,10 +43,11 @@ final class Interruption implements AutoCloseable {
   }
 
   /**
-   * Adds something before it is started; it may be stopped already when its turn comes. Once an
-   * interruption is under way this does not return, so that nothing more is started.
+   * Registers a cleanup action. Call this before starting the resource, which may already be
+   * stopped when the action runs. During an interruption this method never returns, so that nothing
+   * else is started.
    *
-   * @param stop returns what it has done, in a few words for the user
+   * @param stop stops the resource and returns a short summary for the user
    */
   void add(Supplier<String> stop) {
     synchronized (this) {
@@ -58,17 +59,20 @@ final class Interruption implements AutoCloseable {
     awaitEnd();
   }
 
-  /** Forgets what was added, because it has been stopped. */
+  /** Removes all cleanup actions, once their resources have been stopped. */
   synchronized void clear() {
     stops.clear();
   }
 
-  /** Sets what an interruption writes, in its own thread. */
+  /** Sets the partial report that the shutdown hook writes, on the hook's thread. */
   synchronized void keep(Writing files) {
     partialReport = files;
   }
 
-  /** Writes the results. An interruption waits until they are complete, or prevents them. */
+  /**
+   * Writes the report, unless an interruption has begun. An interruption that begins later waits
+   * for the write to finish.
+   */
   synchronized void write(Writing files) throws IOException {
     if (!ending) {
       reported = true;
@@ -100,8 +104,8 @@ final class Interruption implements AutoCloseable {
   }
 
   /**
-   * Ends the watch. While an interruption is under way this does not return, since the program
-   * would then end too early.
+   * Removes the shutdown hook. During an interruption this method never returns, because the
+   * process would otherwise exit too early.
    */
   @Override
   public void close() {
@@ -112,7 +116,7 @@ final class Interruption implements AutoCloseable {
     }
   }
 
-  /** Waits until the process has ended. */
+  /** Blocks until the process exits. */
   private void awaitEnd() {
     while (true) {
       LockSupport.park(this);

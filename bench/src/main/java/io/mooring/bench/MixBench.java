@@ -34,10 +34,10 @@ import picocli.CommandLine.Option;
         """)
 final class MixBench extends TwoPhaseWorkload {
 
-  /** What a service registry's clients do all day; the default load. */
+  /** The default workload: the steady-state requests of a service registry's clients. */
   static final String REGISTRY_CALLS = "renew=40,range-10=35,get=15,put=10";
 
-  /** Each watches an equal part of the keys of a registry. */
+  /** Number of watchers in the default workload. They divide the keys evenly among them. */
   private static final int WATCHERS = 1_000;
 
   private static final double MOST_UNSENT = 0.01;
@@ -55,7 +55,7 @@ final class MixBench extends TwoPhaseWorkload {
 
   private final String operations;
 
-  /** The rate at which a running member has served this mix; 0 if it is unknown. */
+  /** Requests per second at which a running member served this mix; 0 if unknown. */
   double observedRate;
 
   private final Metric median = latency("Median latency");
@@ -70,9 +70,9 @@ final class MixBench extends TwoPhaseWorkload {
   private final Latencies latencies = new Latencies("Requests at the fixed rate");
 
   /**
-   * Creates the load.
+   * Creates the workload.
    *
-   * @param operations as for {@link Mix#parse}
+   * @param operations the mix, in the syntax of {@link Mix#parse}
    */
   MixBench(String operations, Setup setup) {
     super(setup, Metric.rate("Throughput", ""), "request");
@@ -100,7 +100,7 @@ final class MixBench extends TwoPhaseWorkload {
     return Mix.parse(operations, setup.space());
   }
 
-  /** Lets a target reach its full speed, and keeps the curve. */
+  /** Runs the mix until the target reaches its full throughput, and records the warm-up curve. */
   @Override
   void warmUp(Subject subject) throws IOException {
     subject.followLeader();
@@ -109,7 +109,7 @@ final class MixBench extends TwoPhaseWorkload {
           subject.target,
           watcher -> {
             Recorder phase = subject.run(mix(), 0, warmUp.mostSeconds(), watcher);
-            subject.compactionWarnings(); // those of a warm-up do not count
+            subject.compactionWarnings(); // discard warnings from the warm-up
             warnings.addAll(subject.failures(phase));
           });
     }
@@ -149,7 +149,8 @@ final class MixBench extends TwoPhaseWorkload {
 
   private void fixedLoad(Subject subject) throws IOException {
     String target = subject.name();
-    // Where half of the usual second has enough samples, the other half goes to further rounds.
+    // Halve the default one-second phase if that gives enough samples, leaving time for more
+    // rounds.
     double length = seconds == 1 && fixedRate() / 2 >= FEWEST_SAMPLES ? 0.5 : seconds;
     Recorder recorder = run(subject, fixedRate(), length);
     Histogram samples = recorder.allLatencies();

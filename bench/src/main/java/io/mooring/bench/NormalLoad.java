@@ -90,7 +90,7 @@ final class NormalLoad {
     }
   }
 
-  /** Measures new members: the warm-up, the warm period, and optionally a restart. */
+  /** Starts new members and measures the warm-up, the warm period and optionally a restart. */
   void turn(Subject subject, List<Subject> all, int seconds) throws IOException {
     if (!rehearsed) {
       rehearse(subject, all);
@@ -121,7 +121,7 @@ final class NormalLoad {
     }
   }
 
-  /** Compiles the load generator's code, on members that are discarded afterward. */
+  /** Warms up the load generator's JIT against a throwaway cluster. */
   private void rehearse(Subject subject, List<Subject> all) throws IOException {
     try (RegistryScenario scenario = fleet.start(subject, all)) {
       populate(scenario);
@@ -142,7 +142,7 @@ final class NormalLoad {
     int members = fleet.members.count();
     int follower = (scenario.cluster.leader() + 1) % members;
     new RoutineWork(scenario.cluster).restart(follower);
-    // The member has forgotten the old token.
+    // The restarted member no longer recognizes the old token.
     scenario.connector.logIn(scenario.cluster.target.endpoints().get(follower));
     scenario.traffic.returnClients(follower, members, seconds / 2.0);
   }

@@ -10,13 +10,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The operations that a running Mooring or etcd has served since its start, by the counters of gRPC
- * that both have.
+ * The request mix that a running Mooring or etcd member has served since startup, derived from the
+ * gRPC counters that both export.
  *
- * @param mix as on the command line, in thousandths
- * @param operations how many it has counted
- * @param perSecond their mean rate; 0 if the time of its start is unknown
- * @param engine its storage engine; for etcd, the default one
+ * @param mix the mix in command-line syntax, with weights in thousandths
+ * @param operations the number of operations counted
+ * @param perSecond their mean rate; 0 if the member's start time is unknown
+ * @param engine the member's storage engine; for etcd, Mooring's default engine
  */
 record ObservedMix(String mix, long operations, double perSecond, String engine) {
 
@@ -37,10 +37,10 @@ record ObservedMix(String mix, long operations, double perSecond, String engine)
   private static final int SHARES = 1_000;
 
   /**
-   * Derives the mix.
+   * Derives the mix from a member's metrics.
    *
-   * @param metrics a page in the text format of Prometheus
-   * @throws IOException if the page has no counters of etcd's API, or they are all 0
+   * @param metrics the metrics, in Prometheus text format
+   * @throws IOException if the counters for the etcd API are missing or all 0
    */
   static ObservedMix of(String metrics, Instant now) throws IOException {
     if (!metrics.contains("etcd_server_")) {
@@ -51,7 +51,7 @@ record ObservedMix(String mix, long operations, double perSecond, String engine)
     double renewalStreams = Math.min(renewals, sum(metrics, CALLS, "LeaseKeepAlive"));
     Map<String, Double> counts = new LinkedHashMap<>();
     counts.put("get", sum(metrics, CALLS, "Range|RangeStream"));
-    // The operation delete includes the put of its key, and lease includes the revocation.
+    // The "delete" operation includes a put of its key, and "lease" includes the revoke.
     counts.put("put", Math.max(0, sum(metrics, CALLS, "Put|Txn") - deletes));
     counts.put("delete", deletes);
     counts.put("lease", sum(metrics, CALLS, "LeaseGrant"));
@@ -83,7 +83,7 @@ record ObservedMix(String mix, long operations, double perSecond, String engine)
         engine.find() ? engine.group(1) : EngineChoice.DEFAULT_ENGINE);
   }
 
-  /** Adds up the series of a counter whose method matches a pattern. */
+  /** Sums the series of a counter whose {@code grpc_method} label matches a regular expression. */
   private static double sum(String metrics, String counter, String methods) {
     Matcher series =
         Pattern.compile(

@@ -58,7 +58,7 @@ final class OperationsBench extends Workload {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(members, turns);
     loadsKeys = true;
-    suitsProduction = false; // it enables and disables authentication
+    suitsProduction = false; // this workload toggles authentication itself
   }
 
   @Override
@@ -104,7 +104,7 @@ final class OperationsBench extends Workload {
     super.restore(subject);
   }
 
-  /** All rounds of reads come first, so that each of them sees the same history. */
+  /** Runs all read rounds before any writes, so that every read round sees the same history. */
   @Override
   void measure(List<Subject> subjects) throws IOException {
     try (HttpCalls http = new HttpCalls(1)) {

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Offers a cluster twice the puts that it can take, while instances renew their leases. */
+/** Sends puts at twice a cluster's peak throughput while instances renew their leases. */
 @Command(
     name = "overload",
     header = "Behavior at twice the cluster's capacity, with clients that retry",

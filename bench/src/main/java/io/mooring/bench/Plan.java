@@ -27,19 +27,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a command line asks for, checked before anything is started. No option is silently ignored:
- * one without effect is named, or refused if the report would not show what was asked for.
+ * The run that a command line describes, validated before anything is started. No option is
+ * silently ignored: one that has no effect produces a warning, or is rejected if the report would
+ * not show what was requested.
  */
 final class Plan {
 
   /**
-   * One set of servers with its loads. A growth curve has several.
+   * One set of servers and its workloads. An option with several values gives one step per value.
    *
-   * @param arguments with one value for each option
+   * @param arguments the options, with a single value for each
    */
   record Step(Arguments arguments, Setup setup, List<Workload> workloads) {}
 
-  /** Large enough for the engines to differ; all three fit a machine with 8 GB. */
+  /**
+   * The default store: large enough to tell the engines apart, yet all three fit in 8 GB of RAM.
+   */
   private static final Map<String, String> REGISTRY_DEFAULTS =
       Map.of("--values", "records", "--keys", "300000", "--leases", "10000");
 
@@ -49,7 +52,10 @@ final class Plan {
   private static final Map<String, String> QUICK_DEFAULTS =
       Map.of("--warm-up", "3s", "--seconds", "0.5s", "--rounds", "3");
 
-  /** Replaces the large default stores. It has just enough records to compare disk usage. */
+  /**
+   * Replaces the large default stores under {@code --quick}. It has just enough records to compare
+   * disk usage.
+   */
   private static final Map<String, String> QUICK_STORE = Map.of("--keys", "80000");
 
   private static final String QUICK_LIMITS =
@@ -69,17 +75,18 @@ final class Plan {
   /** The options that have no effect, and the reason for each. */
   final Map<String, String> ignored = new LinkedHashMap<>();
 
-  /** What was asked for and cannot be measured. */
+  /** Warnings about anything that was requested but cannot be measured. */
   final List<String> warnings = new ArrayList<>();
 
-  /** The mix of {@code --like}, which is the last load. */
+  /** The mix observed through {@code --like}, which runs as the last workload. */
   @Nullable ObservedMix observed;
 
   /**
-   * Makes the plan. Reads the backup and the metrics, if any are named.
+   * Builds the plan, reading the backup and the member's metrics if the options name them.
    *
-   * @param named the loads of the command line
-   * @throws IllegalArgumentException names the load or option that is wrong, and what is allowed
+   * @param named the workloads on the command line
+   * @throws IllegalArgumentException if a workload or option is invalid; the message names it and
+   *     says what is allowed
    */
   Plan(List<String> named, Arguments arguments, Login login, Program program, Progress progress) {
     this.arguments = arguments;
@@ -101,7 +108,7 @@ final class Plan {
     if (loads.isEmpty()) {
       loads.add(MixBench.REGISTRY_CALLS);
     }
-    // A running server gets no large store unless it is asked for.
+    // Don't load the large default store into a running server unless the user asks for it.
     boolean isRegistry = named.isEmpty() && run.endpoints().isEmpty();
     boolean hasLargeStore = isRegistry || run.isProduction();
     Arguments complete =
@@ -115,7 +122,7 @@ final class Plan {
       steps.add(step(ofStep, Setup.of(program, run, backups, isRegistry, progress)));
     }
     engines = chooseEngines();
-    // Only now, since a mistyped load takes none of the options that were meant for it.
+    // Check these last, because a mistyped workload would make all of its options appear unused.
     findUnusedOptions();
     findUnusedConnectionOptions();
     findUnusedEngineOptions();
@@ -207,7 +214,7 @@ final class Plan {
             "--engines: unknown engine %s; available engines: %s"
                 .formatted(choice.engine(), String.join(", ", program.engines())));
       }
-      // Finds a wrong one now, and not when the servers of other engines have started.
+      // Validate the settings now, before the servers of other engines have started.
       var unused = settingsOf(choice);
     }
     if (isGiven("--engines")
@@ -223,7 +230,7 @@ final class Plan {
     if (!run.endpoints().isEmpty()) {
       return List.of();
     }
-    // The catalogue is the same on every engine.
+    // The catalog is the same on every engine, so one is enough.
     boolean oneSuffices =
         allLoads(Scope::startsOwnMembers)
             && program.engines().contains(EngineChoice.DEFAULT_ENGINE);
@@ -231,7 +238,7 @@ final class Plan {
         .stream().map(EngineChoice::parse).toList();
   }
 
-  /** Finds the options that no load declares, or that a backup replaces. */
+  /** Finds the options that no workload declares, or that {@code --from} overrides. */
   private void findUnusedOptions() {
     Set<String> used = new HashSet<>(Login.USER_OPTIONS);
     used.addAll(Login.TLS_OPTIONS);
@@ -289,12 +296,13 @@ final class Plan {
     }
   }
 
-  /** Keeps the first reason for which an option has no effect, if it is given. */
+  /** Records that an option has no effect, if it was given. The first reason wins. */
   private void ignore(String option, String reason) {
     if (!isGiven(option)) {
       return;
     }
-    // A curve would show noise as growth, and a server or a backup would have no results.
+    // A warning isn't enough here: a growth curve would present noise as growth, and the requested
+    // server or backup would have no results.
     if (option.equals(arguments.growing()) || List.of("--endpoints", "--from").contains(option)) {
       throw new IllegalArgumentException(option + " has no effect: " + reason);
     }
@@ -313,7 +321,7 @@ final class Plan {
     return String.join(" or ", loads);
   }
 
-  /** Returns all options that the members of an engine get, by their names. */
+  /** Returns all engine options for a target's members, by name. */
   Map<String, String> settingsOf(EngineChoice choice) {
     List<String> options = choice.options(run.engineOptions());
     return options.isEmpty() ? Map.of() : program.engineSettings(choice.engine(), options);

@@ -4,7 +4,7 @@ import io.mooring.api.os.CurrentProcess;
 import io.mooring.bench.support.Text;
 import java.io.PrintStream;
 
-/** Tells the user what happens: on a terminal in one changing line, elsewhere in a line a step. */
+/** Shows progress: as a single status line on a terminal, and otherwise as one line per step. */
 final class Progress {
 
   private static final int WIDTH = 78;
@@ -21,7 +21,7 @@ final class Progress {
     this.terminal = CurrentProcess.isTerminal(1);
   }
 
-  /** Sets an action for the moments between two steps, when nothing is being timed. */
+  /** Sets an action to run between steps, when nothing is being timed. */
   void beforeEachStep(Runnable action) {
     beforeStep = action;
   }
@@ -37,7 +37,7 @@ final class Progress {
     }
   }
 
-  /** Shows a figure of the current step. */
+  /** Shows a live figure for the current step, on a terminal only. */
   void now(String figure) {
     if (terminal && !ended) {
       String line = elapsed() + step + (figure.isEmpty() ? "" : ": " + figure);
@@ -46,7 +46,7 @@ final class Progress {
     }
   }
 
-  /** Prints a message that stays. */
+  /** Prints a permanent line, which the status line does not overwrite. */
   void tell(String message) {
     if (!ended) {
       clearLine();
@@ -63,7 +63,7 @@ final class Progress {
     return Text.format("%2d:%02d  ", seconds / 60, seconds % 60);
   }
 
-  /** Removes the changing line; nothing more is shown. */
+  /** Clears the status line and suppresses all further output. */
   void end() {
     ended = true;
     clearLine();

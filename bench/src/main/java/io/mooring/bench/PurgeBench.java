@@ -19,8 +19,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Measures how long puts wait while one request deletes all keys, and while a compaction removes
- * them. The puts arrive at a fixed rate and go to the deleted range.
+ * Measures put latency while one request deletes all keys, and while a compaction removes them. The
+ * puts arrive at a fixed rate and go to the deleted range.
  */
 @Command(
     name = "purge",
@@ -100,7 +100,10 @@ final class PurgeBench extends RoundsWorkload {
     return section(description, metrics).withLatencies(latencies);
   }
 
-  /** Sends a request, and goes on putting while the target finishes its work behind the answer. */
+  /**
+   * Sends a request while puts are running. The puts continue after its response, while the target
+   * finishes the work in the background.
+   */
   private void putBeside(Subject subject, Phase phase, String method, MessageLite request)
       throws IOException {
     String target = subject.name();
@@ -123,7 +126,10 @@ final class PurgeBench extends RoundsWorkload {
     return puts;
   }
 
-  /** Sends a request once the puts are under way, and ends them some seconds after its answer. */
+  /**
+   * Sends a request after the first put succeeds, and stops the puts {@code --seconds} after its
+   * response.
+   */
   private final class Call implements Load.Progress {
     private final Supplier<CompletableFuture<?>> request;
     private long sentNs;

@@ -19,9 +19,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * A registry as it really runs: many clients that each say little, so that every request travels
- * alone. New members idle, take the registration, and then serve renewals, restarts of instances
- * and watchers far below saturation. The question is what that costs them.
+ * Measures resource use under a realistic registry workload: many mostly idle clients, so that
+ * requests are not batched. New members idle, accept the registrations, and then serve renewals,
+ * instance restarts and watches far below saturation.
  */
 @Command(
     name = "quiet",
@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
             + " memory and latency over time.")
 sealed class QuietBench extends RegistryPreset {
 
-  /** The same load, in which the leader is killed and all clients connect again. */
+  /** The same workload, but the leader is killed and later all clients reconnect. */
   @Command(
       name = "quiet-faults",
       header = "The quiet workload with a leader failure and a mass reconnect",
@@ -100,10 +100,10 @@ sealed class QuietBench extends RegistryPreset {
   private final boolean hasFaults = this instanceof WithFaults;
 
   /**
-   * How the time of the load is divided. A short run has shorter steps and windows.
+   * Divides the run into sampling steps. A short run has shorter steps and windows.
    *
-   * @param windowSteps the length of "early" and of "late"
-   * @param earlyEnd the step before which "early" ends
+   * @param windowSteps the length of the "early" and "late" windows, in steps
+   * @param earlyEnd the step at which the "early" window ends, exclusive
    */
   private record Schedule(int stepSeconds, int steps, int windowSteps, int earlyEnd) {
     static Schedule of(int seconds) {
@@ -173,7 +173,8 @@ sealed class QuietBench extends RegistryPreset {
 
   @Override
   void turn(Subject subject, List<Subject> all) throws IOException {
-    // What idle members of other targets take is not small beside this load.
+    // Kill the other targets, because even idle members use significant CPU relative to this
+    // workload.
     all.forEach(one -> one.servers().killAll());
     subject.startEmpty();
     String target = subject.name();
@@ -203,7 +204,7 @@ sealed class QuietBench extends RegistryPreset {
     }
   }
 
-  /** Returns the first seconds without clients, the middle, and the last seconds. */
+  /** Samples the members without clients, and returns the first, middle and last periods. */
   private List<Period> idle(RegistryScenario scenario) throws IOException {
     progress.now("idle");
     double window = Math.min(IDLE_WINDOW_SECONDS, idleSeconds / 2);

@@ -13,7 +13,9 @@ import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The first seconds of a registry on new members: instances register while watchers look on. */
+/**
+ * Measures a registry's first seconds on new members, when instances register in watched services.
+ */
 @Command(
     name = "register",
     header = "Registration time on new members, with watchers",

@@ -17,9 +17,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * A day of a service registry in some seconds: all instances register, change now and then while
- * many watchers look on, a new release changes a fifth of them at once, and in a cluster the leader
- * is killed in the middle. In the end a tenth of the instances dies.
+ * Compresses a day of a service registry into seconds. All instances register and are updated
+ * occasionally while many watchers follow them. A deploy then updates a fifth of them at the same
+ * time and, in a cluster, the leader is killed halfway through the run. Finally, a tenth of the
+ * instances stop renewing.
  */
 @Command(
     name = "registry",
@@ -34,7 +35,7 @@ final class RegistryBench extends RegistryPreset {
   private static final int CHANGES_PER_SECOND = 50;
   private static final int PART_SECONDS = 6;
 
-  /** The changes of a release are open calls of one connection. */
+  /** Caps the size of the deploy, whose puts are all in flight on one connection. */
   private static final int MAX_RELEASED = 8_000;
 
   @Option(
@@ -109,12 +110,13 @@ final class RegistryBench extends RegistryPreset {
       double cpuMs = 0;
       if (members.count() > 2 && subject.target instanceof LocalServers servers) {
         killed = subject.leader();
-        cpuMs = meter.read(servers.processes()).totalCpuMs(); // while the leader is alive
+        cpuMs = meter.read(servers.processes()).totalCpuMs(); // read before the leader is killed
         servers.kill(killed);
       }
       long renewedBefore = registry.renewed();
       long releasedNs = System.nanoTime();
-      // A lease that the deploy or the new leader has harmed expires only after its TTL.
+      // Run for longer than the TTL, since a lease lost to the deploy or the failover expires only
+      // then.
       int seconds = scenario.shape.ttlSeconds() * 3 / 2;
       await(registry.change(CHANGES_PER_SECOND, seconds));
       renewals.add(target, (registry.renewed() - renewedBefore) * 1e6 / microsSince(releasedNs));

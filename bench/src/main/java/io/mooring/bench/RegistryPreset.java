@@ -13,8 +13,8 @@ import java.util.function.ToDoubleFunction;
 import picocli.CommandLine.Option;
 
 /**
- * A named way to run the {@link RegistryScenario}. A preset chooses the shape of the fleet, its
- * request rate and the faults, and adds the results to the tables of the report.
+ * A workload that runs a {@link RegistryScenario}. Each preset chooses the shape of the fleet, the
+ * request rate and the faults, and adds its results to the report's tables.
  */
 abstract class RegistryPreset extends RoundsWorkload {
 
@@ -29,7 +29,7 @@ abstract class RegistryPreset extends RoundsWorkload {
       return new Figure(title, explanation, Unit.MICROSECONDS, micros);
     }
 
-    /** Adds the value of a period to a table, under a title that names the period. */
+    /** Adds the value for a period to a table, under a title that names the period. */
     Metric addTo(MetricTable table, String fullTitle, String target, Period period) {
       return metric(table, fullTitle).add(target, value.applyAsDouble(period));
     }
@@ -50,7 +50,7 @@ abstract class RegistryPreset extends RoundsWorkload {
   final Cost cost;
   Latencies latencies = new Latencies("Event delivery to the last watcher");
 
-  /** The time between two points of the timelines. */
+  /** Interval between the points of the timelines. */
   int stepSeconds;
 
   RegistryPreset(Setup setup, Scope scope, int usualInstances) {
@@ -61,15 +61,17 @@ abstract class RegistryPreset extends RoundsWorkload {
 
   abstract RegistryShape shape();
 
-  /** Returns what the clients do, for the report. */
+  /** Describes the workload for the report. */
   abstract String describe();
 
-  /** Returns the main metrics, including those that are derived from others. */
+  /** Returns the main metrics, including derived ones. */
   List<Metric> mainMetrics() {
     return metrics.list();
   }
 
-  /** Draws a figure over the steps of a target's first round. */
+  /**
+   * Adds a timeline with the figure's value at each step. Only a target's first round is recorded.
+   */
   final void addTimeline(String target, Figure figure, Period run) {
     Metric curve = figure.metric(timelines, figure.title);
     if (curve.values(target).isEmpty()) {

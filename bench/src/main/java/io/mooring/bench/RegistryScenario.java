@@ -22,8 +22,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A cluster and a fleet of registry clients, as every {@link RegistryPreset} runs them. The methods
- * block, and are for the main thread.
+ * A cluster and a fleet of registry clients, used by every {@link RegistryPreset}. The methods
+ * block and must be called on the main thread.
  */
 final class RegistryScenario implements AutoCloseable {
 
@@ -43,7 +43,7 @@ final class RegistryScenario implements AutoCloseable {
   private final Workload workload;
   private boolean ownsCluster;
 
-  /** Creates clients that connect when they need to. */
+  /** Creates the clients, which connect lazily. */
   RegistryScenario(Workload workload, Subject cluster, Connector connector, RegistryShape shape) {
     this.workload = workload;
     this.cluster = cluster;
@@ -58,11 +58,11 @@ final class RegistryScenario implements AutoCloseable {
   }
 
   /**
-   * Replaces a target's members with ones that have the production guide's settings, and populates
+   * Replaces a target's members with ones that use the production guide's settings, and populates
    * them.
    *
-   * @param engines one for each member
-   * @param flags for all members, in addition to those of the guide
+   * @param engines the storage engine of each member
+   * @param flags additional flags for all members
    */
   static RegistryScenario production(
       RegistryPreset preset, Subject target, List<String> engines, List<String> flags)
@@ -114,14 +114,16 @@ final class RegistryScenario implements AutoCloseable {
     return (System.nanoTime() - startNs) / 1e3;
   }
 
-  /** Registers all instances and starts the watchers. Returns the registration time, in µs. */
+  /**
+   * Registers all instances and starts the watchers. Returns the registration time in microseconds.
+   */
   double populate() throws IOException {
     double micros = register();
     await(clients.watch());
     return micros;
   }
 
-  /** Registers all instances, and returns the microseconds that this took. */
+  /** Registers all instances and returns the elapsed microseconds. */
   double register() throws IOException {
     workload.progress.now("registering");
     long startNs = System.nanoTime();
@@ -138,14 +140,19 @@ final class RegistryScenario implements AutoCloseable {
     return replaced * 1e6 / microsSince(startNs);
   }
 
-  /** Waits until the watchers have all changes, and warns about anything lost or rejected. */
+  /**
+   * Waits until the watchers have received all changes, and warns about anything lost or rejected.
+   */
   Registry.Outcome verify(String target) throws IOException {
     Registry.Outcome outcome = await(clients.outcome(LOSS_TIMEOUT_SECONDS));
     workload.warnings.addAll(outcome.warnings(target));
     return outcome;
   }
 
-  /** Returns the current metrics of a {@link #production} member by name; NaN for a missing one. */
+  /**
+   * Scrapes a {@link #production} member's metrics and returns a lookup by name, which yields NaN
+   * for a missing metric.
+   */
   ToDoubleFunction<String> metrics(int member) throws IOException {
     Endpoint endpoint = cluster.target.endpoints().get(member);
     Production production = Objects.requireNonNull(cluster.servers().production());
@@ -156,7 +163,7 @@ final class RegistryScenario implements AutoCloseable {
     };
   }
 
-  /** Lists the members in the report, as a target with this name. */
+  /** Lists this cluster among the report's targets, under the given name. */
   void listAs(String name) {
     String version = "Mooring " + workload.setup.program().version();
     workload.peers.add(new Report.TargetFacts(name, version, cluster.target.command()));

@@ -11,7 +11,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Ends all members of a target at once, starts them again, and waits until a put is answered. */
+/** Kills all members of a target, restarts them, and measures the time until a put succeeds. */
 @Command(
     name = "restart",
     header = "Recovery time after all members are killed",
@@ -42,7 +42,7 @@ final class RestartBench extends RoundsWorkload {
       Waits.pause(SizeBench.SETTLE_MS);
       rested.add(subject.name(), restart(subject) / 1_000.0);
       subject.awaitReturn();
-      subject.compactionWarnings(); // the kill may have ended a compaction
+      subject.compactionWarnings(); // discard: the kill may have aborted a compaction
       Subject.awaitRest(all);
     }
   }

@@ -28,7 +28,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Collects what a run finds, and makes a report of it at any time. Belongs to the main thread. */
+/**
+ * Collects a run's results, and can build a report from them at any time. Confined to the main
+ * thread.
+ */
 final class Results {
 
   private static final DateTimeFormatter TIME =
@@ -40,7 +43,7 @@ final class Results {
    */
   private static final long MIN_COMPARABLE_BYTES = EngineConfig.DEFAULT_MAX_BACKLOG_BYTES;
 
-  /** A load on the servers of a step. */
+  /** One workload in one step of the plan. */
   private record Measurement(Step step, Workload load) {}
 
   private final Plan plan;
@@ -48,7 +51,7 @@ final class Results {
   private final String commit;
   private final Machine machine;
 
-  /** Only the first step's is needed: all steps have the same backup, if they have one. */
+  /** The first step's data set. That is enough, because all steps share the same backup, if any. */
   private final Dataset data;
 
   private final List<Candidate> engines = new ArrayList<>();
@@ -59,7 +62,7 @@ final class Results {
   private final Map<Measurement, Section> finished = new LinkedHashMap<>();
   private @Nullable Measurement running;
 
-  /** What the load generator reaches against a server that does nothing. */
+  /** The load generator's throughput against a no-op server. */
   double ceilingPerSecond;
 
   Results(Plan plan, String commandLine, String commit) {
@@ -98,7 +101,7 @@ final class Results {
     targets.putIfAbsent(target.name(), target);
   }
 
-  /** Notes that a target takes no further part. */
+  /** Records that a target has failed and is excluded from the rest of the run. */
   void lost(String target, String cause) {
     lostTargets.add(target);
     if (Targets.isEngine(target) && !cause.startsWith(Targets.TOO_LARGE)) {
@@ -107,12 +110,12 @@ final class Results {
     warnings.add("%s failed, so its results are incomplete: %s".formatted(target, cause));
   }
 
-  /** Notes the load whose {@link Workload#report} grows from now on. */
+  /** Marks a workload as running, so that partial reports include its {@link Workload#report}. */
   void begin(Step step, Workload load) {
     running = new Measurement(step, load);
   }
 
-  /** Takes the results of the load that has begun last. */
+  /** Stores the final results of the running workload. */
   void finish() {
     if (running != null) {
       finished.put(running, running.load.report().snapshot(data::conceal));
@@ -121,12 +124,12 @@ final class Results {
     }
   }
 
-  /** Returns the report of a run that has ended as planned. */
+  /** Returns the report of a run that completed. */
   Report report() {
     return report(finished, /* complete= */ true);
   }
 
-  /** Returns a report of what has been measured so far, which later rounds do not change. */
+  /** Returns a report of the results so far. Later rounds do not modify it. */
   Report partialReport() {
     Map<Measurement, Section> sections = new LinkedHashMap<>(finished);
     if (running != null) {
@@ -177,7 +180,7 @@ final class Results {
         allWarnings);
   }
 
-  /** Sorts the results of all steps by their loads. */
+  /** Groups the results of all steps by workload. */
   private List<Growth> growth(String option, Map<Measurement, Section> sections) {
     List<Growth> all = new ArrayList<>();
     for (int i = 0; i < plan.steps.get(0).workloads().size(); i++) {
@@ -197,7 +200,10 @@ final class Results {
     return all;
   }
 
-  /** What the engine memory needs: two versions of each key, its lease, and its row in that. */
+  /**
+   * Estimates the heap that the {@code memory} engine needs for the data. For each key it counts
+   * two versions, a lease, and the row that attaches the key to the lease.
+   */
   private long heapMib() {
     long rows = 2L * data.count();
     return HeapLimit.neededMib(HeapLimit.storeBytes(2 * data.totalBytes(), rows, rows));

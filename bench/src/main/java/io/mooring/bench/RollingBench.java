@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Restarts one member after the other, while the cluster has half of the load that it can take. */
+/** Restarts the members one at a time while the cluster runs at half of its peak throughput. */
 @Command(
     name = "rolling",
     header = "A rolling restart at half of peak throughput",
@@ -68,7 +68,7 @@ final class RollingBench extends RoundsWorkload {
             LONGEST_SECONDS,
             (elapsed, count) -> answers.mayStop(elapsed, count) || restarts.isDone());
     double seconds = (Waits.await(restarts, 1) - startNs) / 1e9;
-    subject.compactionWarnings(); // a member that is down fails its compaction
+    subject.compactionWarnings(); // discard: compaction fails on a stopped member
 
     String target = subject.name();
     List<Double> rates =
@@ -82,7 +82,7 @@ final class RollingBench extends RoundsWorkload {
     }
   }
 
-  /** Returns the time of its end. */
+  /** Restarts each member in turn, and returns the {@link System#nanoTime} at which it finished. */
   private long restartAll(Subject subject) throws IOException {
     for (int member = 0; member < members.count(); member++) {
       new RoutineWork(subject).restart(member);

@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A load whose measurement is one turn of each target in every round. */
+/** A workload that measures each target once per round. */
 abstract class RoundsWorkload extends Workload {
 
-  /** What the progress calls a round; the name of the load unless it is set. */
+  /** The name of a round in progress messages; null to use the workload's name. */
   @Nullable String roundName;
 
   RoundsWorkload(Setup setup, Scope scope) {
@@ -16,7 +16,7 @@ abstract class RoundsWorkload extends Workload {
 
   @Override
   void measure(List<Subject> subjects) throws IOException {
-    subjects.forEach(Subject::compactionWarnings); // those of a warm-up do not count
+    subjects.forEach(Subject::compactionWarnings); // discard warm-up warnings
     turns.take(
         roundName == null ? name() : roundName,
         subjects,

@@ -13,7 +13,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** What an operator does to a running registry. Each method waits until that is over. */
+/**
+ * Maintenance operations on a running cluster. Each method blocks until its operation completes.
+ */
 record RoutineWork(Subject cluster) {
 
   private static final int PROBE_PAUSE_MS = 100;
@@ -26,7 +28,10 @@ record RoutineWork(Subject cluster) {
     await(maintain(servers().endpoints().get(member), "Snapshot"));
   }
 
-  /** Restarts a member as a supervisor does, with further flags from now on. */
+  /**
+   * Restarts a member gracefully, as a process supervisor would, and adds {@code flags}
+   * permanently.
+   */
   void restart(int member, String... flags) throws IOException {
     servers().stop(member);
     start(member, flags);
@@ -37,7 +42,7 @@ record RoutineWork(Subject cluster) {
     start(member, flags);
   }
 
-  /** Gives a member an empty disk, so that the cluster replaces it. */
+  /** Restarts a member without its data, so that the cluster replaces it. */
   void replace(int member) throws IOException {
     servers().stop(member);
     servers().deleteData(member);
@@ -50,14 +55,15 @@ record RoutineWork(Subject cluster) {
     cluster.awaitReady(RegistryScenario.TIMEOUT_SECONDS, /* isEmpty= */ false);
   }
 
-  /** Compacts, and waits until every engine has freed that history. */
+  /** Compacts to a revision, and waits until every member's engine has reclaimed that history. */
   void compact(long revision) throws IOException {
     var request = CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
     for (Endpoint member : servers().endpoints()) {
       try {
         await(cluster.admin.send(member, "/etcdserverpb.KV/Compact", request));
       } catch (IOException e) {
-        // A member waits for its engine before it says so.
+        // Expected after the first member. A member waits for its engine before returning this
+        // error.
         if (!String.valueOf(e.getMessage()).contains("has been compacted")) {
           throw e;
         }
@@ -66,9 +72,10 @@ record RoutineWork(Subject cluster) {
   }
 
   /**
-   * Defragments all members at once, as {@code etcdctl defrag --cluster} does when it times out.
+   * Defragments all members concurrently, as happens when {@code etcdctl defrag --cluster} times
+   * out.
    *
-   * @return the microseconds of the slowest put meanwhile, through any member
+   * @return the latency of the slowest put to any member during that time, in microseconds
    */
   double defragmentAll() throws IOException {
     List<Endpoint> members = servers().endpoints();

@@ -19,7 +19,7 @@ import org.HdrHistogram.Histogram;
 /** Divides a running {@link RegistryScenario} into consecutive steps, and measures each of them. */
 final class Sampler {
 
-  /** Something that happens to the cluster or its clients at the start of a step. */
+  /** Injects faults into the cluster or its clients at the start of a step. */
   interface Faults {
     Faults NONE = step -> {};
 
@@ -103,7 +103,7 @@ final class Sampler {
   private long renewed;
   private long endNs;
 
-  /** Begins the first step. */
+  /** Starts timing the first step. */
   Sampler(RegistryScenario scenario, Progress progress) {
     this.scenario = scenario;
     this.progress = progress;
@@ -112,7 +112,7 @@ final class Sampler {
     endNs = System.nanoTime();
   }
 
-  /** Measures steps of equal length, and notes whether other processes used the machine. */
+  /** Measures {@code count} steps of equal length, and records the CPU use of other processes. */
   Period run(int count, int stepSeconds, Faults faults, Cost cost) throws IOException {
     List<Step> steps = new ArrayList<>();
     cost.watchMachine(
@@ -128,7 +128,7 @@ final class Sampler {
     return new Period(steps);
   }
 
-  /** Measures one step, which ends some seconds after the previous one. */
+  /** Measures one step, which ends {@code seconds} after the end of the previous one. */
   Period next(double seconds) throws IOException {
     endNs += (long) (seconds * 1e9);
     Waits.pause((endNs - System.nanoTime()) / 1_000_000);

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the loads on one set of servers share. A load takes a group of these options with {@link
- * Workload#uses}; a group that no load uses keeps its defaults.
+ * The state and option groups shared by all workloads on one set of servers. A workload accepts a
+ * group by calling {@link Workload#uses}; unused groups keep their defaults.
  *
  * @param isRegistry whether the keys have leases and watchers
  */
@@ -37,7 +37,10 @@ record Setup(
   private static final int START_SECONDS = 4;
   private static final double LOADED_KEYS_PER_SECOND = 40_000;
 
-  /** Returns a setup whose groups have their defaults. Steps share the backups that are read. */
+  /**
+   * Returns a setup with default options. All steps share {@code backups}, so each backup is read
+   * once.
+   */
   static Setup of(
       Program program,
       RunOptions run,
@@ -63,7 +66,7 @@ record Setup(
         store.data(), store.leases(clients.count()), clients.distribution(), isRegistry);
   }
 
-  /** Returns about how long a target takes to start, and to load the keys and leases. */
+  /** Estimates how long a target takes to start and to load the keys and leases. */
   double startSeconds() {
     double loaded = (double) space().count() * store.versions() + space().leases();
     return START_SECONDS + loaded / LOADED_KEYS_PER_SECOND;

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
 
-/** Measures what the loaded keys take in memory and on the disk. */
+/** Measures the memory and disk usage of the loaded keys. */
 @Command(
     name = "size",
     header = "Memory and disk usage",

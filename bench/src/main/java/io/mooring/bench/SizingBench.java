@@ -13,7 +13,7 @@ import java.util.function.ToDoubleFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** What a member of a registry needs for a number of instances. */
+/** Measures the resources that a member needs for a given number of instances. */
 @Command(
     name = "sizing",
     header = "Heap, memory, disk and peak throughput for a given number of instances",
@@ -84,7 +84,7 @@ final class SizingBench extends RegistryPreset {
     double measure(int member) throws IOException;
   }
 
-  /** Reports the largest member. */
+  /** Measures every member and reports the largest value. */
   private void addBytes(String title, String explanation, String target, OfMember figure)
       throws IOException {
     double largest = 0;

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** A busy registry whose history has filled its quota, and the routine work on it. */
+/** Runs a busy registry whose history has filled its quota, and performs maintenance on it. */
 @Command(
     name = "soak",
     header = "One hour of sustained load at the storage quota, then maintenance",
@@ -79,7 +79,9 @@ final class SoakBench extends RegistryPreset {
     return List.of(memberEngines.split(",", -1));
   }
 
-  /** The engine names a member, with its number if an earlier member has that engine, too. */
+  /**
+   * Names a member after its engine, adding its number if an earlier member uses the same engine.
+   */
   private String nameOf(int member) {
     String engine = engines().get(member);
     return engines().indexOf(engine) == member ? engine : engine + " " + (member + 1);
@@ -104,7 +106,8 @@ final class SoakBench extends RegistryPreset {
 
   @Override
   void turn(Subject subject, List<Subject> all) throws IOException {
-    // The margin for a rate like that of the fill would keep half of the quota free.
+    // Disable size-based compaction. At the fill's write rate, its margin would keep half of the
+    // quota free.
     List<String> flags =
         List.of("--quota-backend-bytes=" + quota(), "--auto-compaction-by-space=false");
     try (RegistryScenario scenario = RegistryScenario.production(this, subject, engines(), flags)) {
@@ -115,7 +118,7 @@ final class SoakBench extends RegistryPreset {
       String compacting = "including the time to compact the same amount of history";
       Metric fullRate = metrics.of(Metric.rate("Best rate, full history", compacting));
       history.fill();
-      // Each watcher gets an event, or it would resume at a revision from before the fill.
+      // Send every watcher an event, or it would resume from a revision before the fill.
       scenario.clients.deploy(shape().services());
       scenario.verify(TARGET);
       List<Double> dropUs = history.timeDrop();
@@ -171,7 +174,10 @@ final class SoakBench extends RegistryPreset {
     }
   }
 
-  /** Samples and backups take turns on this thread, while the clients go on. */
+  /**
+   * Runs the phase without restarts. This thread alternates between sampling and backups while the
+   * clients keep running.
+   */
   private void stayUp(RoutineWork work) throws IOException {
     Footprints footprints = new Footprints(this, TARGET, work.cluster().servers(), this::nameOf);
     stepSeconds = Math.max(1, seconds / MOST_SAMPLES);
@@ -210,7 +216,9 @@ final class SoakBench extends RegistryPreset {
     }
   }
 
-  /** The first member keeps its files, which have aged, until the defragmentation. */
+  /**
+   * Runs the maintenance phase. The first member keeps its aged files until the defragmentation.
+   */
   private void operate(RoutineWork work, FullHistory history) throws IOException {
     time(
         "Rolling restart",

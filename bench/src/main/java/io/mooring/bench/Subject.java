@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A target that is ready for load, with the clients that belong to it. */
+/** A target that is ready for requests, together with its clients. */
 final class Subject implements AutoCloseable {
 
   private static final long READY_SECONDS = 60;
@@ -41,7 +41,7 @@ final class Subject implements AutoCloseable {
   private static final int MOST_REST_MS = 3_000;
   private static final int MAX_FLUSH_WAITS = 5;
 
-  /** After so long without a write, an engine writes out all that it has held back. */
+  /** After this long without a write, an engine flushes everything that it has buffered. */
   private static final int IDLE_MS = 1_000;
 
   final Target target;
@@ -49,7 +49,7 @@ final class Subject implements AutoCloseable {
   final KeySpace space;
   final Connector connector;
 
-  /** For what only the user root may do. */
+  /** Connects as {@code root}, for operations that require it. */
   final Connector admin;
 
   private final Setup setup;
@@ -59,22 +59,23 @@ final class Subject implements AutoCloseable {
 
   boolean filled;
 
-  /** Whether the target takes no further part in the benchmark. */
+  /** Whether the target has failed and is excluded from the rest of the run. */
   boolean lost;
 
   /**
-   * The files as they were when the keys had first been loaded; null for a running server. Later a
-   * faster target has more history, so that sizes can no longer be compared.
+   * Disk usage right after the keys were first loaded; null for an external server. Later sizes are
+   * not comparable, because a faster target accumulates more history.
    */
   @Nullable DiskUse loadedFiles;
 
-  /** Is told of a failure, and puts it into words for the user. */
+  /** Records a failure of this target and converts it into an explanation for the user. */
   UnaryOperator<IOException> diagnosis = UnaryOperator.identity();
 
   /**
-   * Waits until a target serves, and connects the clients.
+   * Waits until the target is ready, and connects the clients.
    *
-   * @throws IOException when it does not serve within a minute, with the end of its log if it died
+   * @throws IOException if it is not ready within a minute; if a member exited, the message
+   *     includes the end of its log
    */
   Subject(Target target, Connector shared, Setup setup) throws IOException {
     this.target = target;
@@ -97,7 +98,7 @@ final class Subject implements AutoCloseable {
     return target instanceof LocalServers servers ? servers.production() : null;
   }
 
-  /** Each new store needs its own, since it remembers revisions. */
+  /** Each new store needs a new {@link Compaction}, because that object remembers revisions. */
   private Compaction newCompaction() {
     return new Compaction(admin, setup.compaction().seconds());
   }
@@ -112,10 +113,10 @@ final class Subject implements AutoCloseable {
   }
 
   /**
-   * Starts a further cluster of this target's program, and waits until it serves.
+   * Starts an additional cluster with the same command as this target, and waits until it is ready.
    *
-   * @param suffix for its name
-   * @param flagsByMember the further flags of each member
+   * @param suffix appended to this target's name
+   * @param flagsByMember additional flags for each member
    */
   Subject startVariant(String suffix, List<List<String>> flagsByMember) throws IOException {
     LocalServers variant = servers().variant(suffix);
@@ -124,9 +125,9 @@ final class Subject implements AutoCloseable {
   }
 
   /**
-   * Puts the keys with their history, and grants the leases.
+   * Grants the leases and writes all versions of the keys.
    *
-   * @return the nanoseconds that the keys took
+   * @return the time taken to write the keys, in nanoseconds
    */
   long fill() throws IOException {
     filled = true;
@@ -158,13 +159,13 @@ final class Subject implements AutoCloseable {
     return files;
   }
 
-  /** Ends the target's part in the benchmark, and returns the reason for the user. */
+  /** Excludes the target from the rest of the run, and returns the explanation for the user. */
   IOException failed(IOException cause) {
     lost = true;
     return diagnosis.apply(cause);
   }
 
-  /** Throws if a member that the benchmark has started has ended by itself. */
+  /** Throws if a member that the benchmark started is no longer running. */
   void checkAlive() throws IOException {
     @Nullable String log = target instanceof LocalServers servers ? servers.failure() : null;
     if (log != null) {
@@ -172,43 +173,43 @@ final class Subject implements AutoCloseable {
     }
   }
 
-  /** Returns the processes of a target that the benchmark has started. */
+  /** Returns the target as {@link LocalServers}. The benchmark must have started it. */
   LocalServers servers() {
     return (LocalServers) target;
   }
 
-  /** Returns the index of the member that leads. */
+  /** Returns the index of the leader. */
   int leader() throws IOException {
     return Recipients.leader(target.endpoints(), admin);
   }
 
-  /** Returns the revision of the store. */
+  /** Returns the store's current revision. */
   long revision() throws IOException {
     return Recipients.status(recipients().get(0), admin).getHeader().getRevision();
   }
 
-  /** Puts random keys as fast as the target answers. */
+  /** Puts random keys in a closed loop. */
   Recorder put(double seconds, Load.Progress watcher) throws IOException {
     return run(Mix.parse("put", space), 0, seconds, watcher);
   }
 
-  /** Runs one phase, as {@link Load#run} does, with compaction. */
+  /** Runs one phase like {@link Load#run}, with periodic compaction. */
   Recorder run(Mix mix, double perSecond, double seconds, Load.Progress watcher)
       throws IOException {
     return load.run(mix, perSecond, seconds, compacting(seconds, watcher));
   }
 
-  /** Returns a watcher for a phase, which also compacts the target. */
+  /** Wraps a phase's progress listener so that it also compacts the target periodically. */
   Load.Progress compacting(double seconds, Load.Progress watcher) {
     return compaction.during(seconds, recipients, watcher);
   }
 
-  /** Removes the history of the phases so far, unless compaction is off. */
+  /** Compacts all history, unless compaction is off. */
   void compactAll() {
     compaction.compactAll(recipients.get(0));
   }
 
-  /** Makes the target do all work that it has put off: its compaction and its write-behind. */
+  /** Makes the target finish its deferred work: compaction and flushing of buffered writes. */
   void settle(boolean hasWritten) throws IOException {
     if (hasWritten) {
       compactAll();
@@ -217,12 +218,14 @@ final class Subject implements AutoCloseable {
     awaitRest(List.of(this));
   }
 
-  /** Waits for the compaction, and returns warnings about it since the last call. */
+  /** Waits for any running compaction, then returns and clears the compaction warnings. */
   List<String> compactionWarnings() {
     return compaction.takeProblems().stream().map(text -> target.name() + ": " + text).toList();
   }
 
-  /** Returns a warning for each reason for which requests of a phase have failed. */
+  /**
+   * Returns the compaction warnings, plus one warning for each cause of failed requests in a phase.
+   */
   List<String> failures(Recorder phase) {
     List<String> all = new ArrayList<>(compactionWarnings());
     String format = "%s: %,d requests failed: %s";
@@ -231,8 +234,8 @@ final class Subject implements AutoCloseable {
   }
 
   /**
-   * Waits until a member answers a put. New attempts do not wait for earlier ones, which a member
-   * may have passed to a dead leader.
+   * Waits until a put to this member succeeds. Attempts may overlap, because the member may have
+   * forwarded an earlier one to a dead leader.
    */
   void awaitWrite(Endpoint member) throws IOException {
     PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("bench-probe")).build();
@@ -256,24 +259,24 @@ final class Subject implements AutoCloseable {
     throw new IOException(target.name() + " accepted no writes within " + WRITE_SECONDS + " s");
   }
 
-  /** Connects the clients anew, as if the cluster had only these members. */
+  /** Reconnects the clients as if the cluster had only these members. */
   void connectAmong(List<Endpoint> members) throws IOException {
     reconnect(setup.cluster().recipients().among(members, admin));
   }
 
-  /** Returns the clients that send requests. */
+  /** Returns the simulated clients. */
   Load load() {
     return load;
   }
 
-  /** Returns the members to which the clients are to send now. */
+  /** Returns the members that the clients should currently send requests to. */
   List<Endpoint> recipients() throws IOException {
     return setup.cluster().recipients().among(target.endpoints(), admin);
   }
 
   /**
-   * Connects the clients to other members if an election has changed those to which they are to
-   * send. Returns whether that was so.
+   * Reconnects the clients if an election has changed the {@link #recipients()}, and returns
+   * whether it did.
    */
   boolean followLeader() throws IOException {
     List<Endpoint> now = recipients();
@@ -284,7 +287,7 @@ final class Subject implements AutoCloseable {
     return true;
   }
 
-  /** Replaces the members with new ones that have no data, and waits until they serve. */
+  /** Restarts the members with empty data directories, and waits until they are ready. */
   void startEmpty() throws IOException {
     servers().startEmpty();
     filled = false;
@@ -293,9 +296,9 @@ final class Subject implements AutoCloseable {
     reconnect(recipients());
   }
 
-  /** Waits until all members serve again after some were stopped, and connects the clients anew. */
+  /** Waits until all members are ready after a restart, and reconnects the clients. */
   void awaitReturn() throws IOException {
-    awaitReady(WRITE_SECONDS, /* isEmpty= */ false); // it may have much to replay or receive
+    awaitReady(WRITE_SECONDS, /* isEmpty= */ false); // replay or catch-up can be slow
     reconnect(recipients());
   }
 
@@ -305,9 +308,9 @@ final class Subject implements AutoCloseable {
     load = setup.connect(connector, recipients);
   }
 
-  /** Waits until all members serve. */
+  /** Waits until every member responds and knows a leader. */
   void awaitReady(long seconds, boolean isEmpty) throws IOException {
-    Set<Endpoint> serving = new HashSet<>(); // not asked again, since a login is costly
+    Set<Endpoint> serving = new HashSet<>(); // not polled again, since logins are expensive
     Waits.until(() -> allServe(serving, isEmpty), POLL_MS, seconds, name() + " is still not ready");
   }
 
@@ -332,7 +335,7 @@ final class Subject implements AutoCloseable {
   private boolean serves(Endpoint member) throws IOException {
     try {
       if (production() != null) {
-        Production.logIn(member, admin, connector); // a member that has restarted knows no token
+        Production.logIn(member, admin, connector); // a restart invalidates tokens
       }
       return Recipients.status(member, admin).getLeader() != 0;
     } catch (IOException notYet) {
@@ -348,8 +351,8 @@ final class Subject implements AutoCloseable {
   }
 
   /**
-   * Waits until the targets have ended what they do behind their turn, such as compiling and
-   * writing behind, since it would slow down the next. Gives up after some seconds.
+   * Waits until the targets are idle, so that background work such as JIT compilation and flushing
+   * does not slow down the next measurement. Gives up after a few seconds.
    */
   static void awaitRest(List<Subject> subjects) throws IOException {
     List<Long> processes = processes(subjects);

@@ -22,28 +22,31 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The targets of one step: starts them, loads their keys, and removes them in the end. One that
- * fails is named in the results with the cause, and the others go on.
+ * Starts the targets of one step, loads their keys, and removes them when closed. If a target
+ * fails, the results record the cause and the other targets continue.
  */
 final class Targets implements AutoCloseable {
 
-  /** The name of the target of {@code --against}. */
+  /** The name of the {@code --against} target. */
   static final String ETCD = "etcd";
 
-  /** Begins the reason of the only failure that is known to be an engine's own. */
+  /** Message prefix of the only failure that is known to be the engine's own. */
   static final String TOO_LARGE = "the store is too large for this engine";
 
   private static final String SERVER = "server";
 
-  /** Mooring has no quota; etcd would refuse writes at 2 GiB. */
+  /** Mooring has no quota by default, whereas etcd would reject writes at 2 GiB. */
   private static final long ETCD_QUOTA_BYTES = 64L << 30;
 
-  /** A member's default of {@code --max-request-bytes}, and what a request has beside its data. */
+  /** The default {@code --max-request-bytes}, followed by an allowance for a request's overhead. */
   private static final int USUAL_REQUEST_BYTES = 1_572_864;
 
   private static final int REQUEST_OVERHEAD_BYTES = 64 << 10;
 
-  /** A member raises its alarm before the disk is full; with more free, the disk is no cause. */
+  /**
+   * A member raises NOSPACE before the disk is full. If this much is free in addition to the
+   * store's size, the disk was not the cause.
+   */
   private static final long DISK_RESERVE_BYTES = 1L << 30;
 
   @FunctionalInterface
@@ -87,10 +90,10 @@ final class Targets implements AutoCloseable {
   }
 
   /**
-   * Starts one target after the other. Each warms up right after its start, so that its first
-   * seconds are seen.
+   * Starts the targets one at a time. Each is warmed up right after startup, so that the warm-up
+   * curve shows its first seconds.
    *
-   * @throws IOException with the cause for each, if none starts
+   * @throws IOException if no target starts; the message gives the cause for each
    */
   void start(Workload first) throws IOException {
     List<String> failures = new ArrayList<>();
@@ -120,7 +123,7 @@ final class Targets implements AutoCloseable {
       if (OperatingSystem.EXTENDS_MAPPED_FILES
           && choice.engine().equals("lmdb")
           && !plan.settingsOf(choice).containsKey("map-bytes")) {
-        // A minute of puts would fill the small default of such a system.
+        // The default map size is small on such systems, and a minute of puts would fill it.
         command.add("--engine-option=lmdb.map-bytes=4GiB");
       }
       starters.put(choice.name(), () -> startServers(choice.name(), command));
@@ -143,7 +146,7 @@ final class Targets implements AutoCloseable {
     }
     long pid = ProcessHandle.current().pid();
     Path directory = dataDirectory.resolve("mooring-bench-%s-%s".formatted(pid, ++startedCount));
-    // What a killed benchmark with the same process id has left.
+    // Remove any leftovers from a killed benchmark that had the same PID.
     LocalServers.deleteAll(directory);
     LocalServers servers = new LocalServers(name, withRequestLimit(command), directory);
     interruption.add(
@@ -165,7 +168,10 @@ final class Targets implements AutoCloseable {
     return servers;
   }
 
-  /** A backup may come from a cluster that takes larger values than most. */
+  /**
+   * Raises {@code --max-request-bytes} if needed, since a backup may come from a cluster that
+   * allows larger values.
+   */
   private List<String> withRequestLimit(List<String> command) {
     List<String> whole = new ArrayList<>(command);
     int requestBytes = setup.store().data().largestBytes() + REQUEST_OVERHEAD_BYTES;
@@ -179,7 +185,7 @@ final class Targets implements AutoCloseable {
     RunningServer server = new RunningServer(SERVER, plan.run.endpoints());
     interruption.add(
         () -> {
-          // The clients must not write after the deletion.
+          // Stop the clients first, so that they don't write after the keys are deleted.
           connector.close();
           Endpoint first = server.endpoints().get(0);
           try (Connector own = new Connector(1, plan.credentials)) {
@@ -221,7 +227,10 @@ final class Targets implements AutoCloseable {
             target.command()));
   }
 
-  /** Tells of a failure at once, and in full: the report may have to leave out parts of it. */
+  /**
+   * Records a target's failure. If there are other targets, it is also printed immediately and in
+   * full, because the report may have to redact parts of it.
+   */
   private IOException lose(String target, String reason, IOException cause) {
     results.lost(target, reason);
     String message = target + " failed: " + reason;
@@ -231,7 +240,7 @@ final class Targets implements AutoCloseable {
     return new IOException(message, cause);
   }
 
-  /** Says why a target has failed. It must still have its files and its log. */
+  /** Explains why a target failed. Must be called before its files and log are deleted. */
   private String explain(Subject subject, IOException failure) {
     String message = String.valueOf(failure.getMessage());
     if (!(subject.target instanceof LocalServers servers)) {

@@ -8,7 +8,8 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Records how many operations of a phase have succeeded by when, for the rate in any part of it.
+ * Records a phase's cumulative count of successful operations over time, so that the rate can be
+ * computed for any interval.
  */
 final class Timeline implements Load.Progress {
   private final TreeMap<Double, Long> counts = new TreeMap<>(Map.of(0.0, 0L));
@@ -25,13 +26,15 @@ final class Timeline implements Load.Progress {
     return false;
   }
 
-  /** Returns operations a second between two times, in seconds since the start of the phase. */
+  /**
+   * Returns the operations per second between two times, given in seconds since the phase started.
+   */
   double rate(double from, double to) {
     double end = Math.min(to, counts.lastKey());
     return end <= from ? 0 : (countAt(end) - countAt(from)) / (end - from);
   }
 
-  /** Returns the rates of the first seconds, in steps of {@link WarmUp#STEP_MS}. */
+  /** Returns the rate in each {@link WarmUp#STEP_MS} step of the first {@code seconds}. */
   List<Double> curve(int seconds) {
     double step = WarmUp.STEP_MS / 1_000.0;
     return IntStream.range(0, (int) (seconds / step))

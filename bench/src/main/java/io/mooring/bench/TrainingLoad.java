@@ -29,12 +29,13 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that prepare a JVM for serving, and a server's only entry point into the benchmark.
+ * Sends the requests that prepare a JVM for serving. This is the server's only entry point into the
+ * benchmark.
  *
  * <ul>
- *   <li>{@link #touch} loads the classes of the main requests, for the class archive.
- *   <li>{@link #main} shows the JVM which methods are busy, once after each build.
- *   <li>{@link #warmUp} makes a trained JVM compile those methods, when a member starts.
+ *   <li>{@link #touch} loads the classes that the main requests use, for the class archive.
+ *   <li>{@link #main} shows the JVM which methods are hot, once after each build.
+ *   <li>{@link #warmUp} makes a trained JVM compile those methods when a member starts.
  * </ul>
  */
 public final class TrainingLoad {
@@ -55,26 +56,30 @@ public final class TrainingLoad {
   private static final String TRAINING_MIX =
       "put=40,compare-and-put=10,get=15,range-10=5,renew=10,renew-each=5,lease=8,delete=4,txn=1";
 
-  /** Puts in each second. The members recover in the last ones. */
+  /** The put rate in each second of the overload. The members recover during the final seconds. */
   private static final double[] OVERLOAD_RATES = {2_000, 30_000, 30_000, 0, 0};
 
-  /** The share of the time in which watchers get events. */
+  /** Fraction of the training time spent delivering events to watchers. */
   private static final double WATCHING = 0.15;
 
-  // For each member and each second of the load.
+  // Per member and per second of training.
   private static final int EUREKA_INSTANCES = 450;
   private static final int CONSUL_INSTANCES = 50;
   private static final int CONSUL_PUTS = 600;
 
-  /** At the lowest priority a request may time out, which fails the writes of a dialect. */
+  /**
+   * Training runs at the lowest CPU priority, so a request may time out and fail a compatibility
+   * API's writes.
+   */
   private static final int DIALECT_ATTEMPTS = 3;
 
   private TrainingLoad() {}
 
   /**
-   * The limits of a warm-up, which ends at the first that it reaches.
+   * The limits of a warm-up, which stops at whichever it reaches first.
    *
-   * @param startups of clients that connect, authenticate, list and watch; only with TLS
+   * @param startups the number of client startups (connect, authenticate, list and watch); used
+   *     only with TLS
    */
   public record Limits(int requests, int startups, int seconds, BooleanSupplier hasTime) {}
 
@@ -91,10 +96,10 @@ public final class TrainingLoad {
   }
 
   /**
-   * Warms up a temporary member, and returns a summary for the log.
+   * Warms up a temporary member, and returns a summary for the server log.
    *
-   * @param certificates null for a member without TLS. With them, clients authenticate, and also
-   *     come and go, as they do when another member stops.
+   * @param certificates null for a member without TLS. With TLS, clients also authenticate, and
+   *     connect and disconnect as they do when another member stops.
    * @param onlyJdkTls whether the clients must not load BoringSSL
    */
   public static String warmUp(
@@ -111,7 +116,7 @@ public final class TrainingLoad {
       IntPredicate more =
           Waits.during(limits.seconds)
               .and(number -> number < limits.startups && limits.hasTime.getAsBoolean());
-      // The deploy uses the JDK's TLS, which members also use with each other.
+      // The deploy uses the JDK's TLS provider, which members also use for peer connections.
       try (Programs clients =
               new Programs(crowd, member, RegistryShape.fleet(200), STARTUPS_AT_ONCE);
           Registry deploy = new Registry(user, member, RegistryShape.fleet(20))) {
@@ -129,7 +134,10 @@ public final class TrainingLoad {
     }
   }
 
-  /** Sends requests in bulk, along with normal traffic. Closing the registry ends that traffic. */
+  /**
+   * Sends requests in a closed loop, alongside normal traffic. Closing the registry stops that
+   * traffic.
+   */
   private static String sendRequests(Connector connector, List<Endpoint> member, Limits limits)
       throws IOException {
     KeySpace keys = KeySpace.of(500, VALUE_BYTES, WARM_UP_CLIENTS);
@@ -150,12 +158,12 @@ public final class TrainingLoad {
   }
 
   /**
-   * Trains a cluster. This is a separate program, so that the JVM in training learns only what
-   * members do.
+   * Sends the training workload to a cluster. This runs as a separate process, so that the JVM
+   * being trained profiles only member code.
    *
-   * @param arguments how many seconds; then the members' client URLs, their URLs for Eureka and
-   *     those for Consul, each separated by commas
-   * @throws IOException when a member does not serve
+   * @param arguments the duration in seconds, followed by three comma-separated lists: the members'
+   *     client URLs, Eureka URLs and Consul URLs
+   * @throws IOException if a member is not serving
    */
   public static void main(String[] arguments) throws IOException {
     haltWithParent();
@@ -169,7 +177,8 @@ public final class TrainingLoad {
       runRegistry(connector, members, Style.JAVA);
       fill(connector, members);
       load.prepare(1);
-      // Deadlines and refusals, or a member would recompile its code just when it is overloaded.
+      // Exercise deadlines and rejections, or a member would recompile its code just when it is
+      // overloaded.
       RetryStorm.run(
           connector, members, Mix.parse("put", keys), OVERLOAD_RATES, false, Load.Progress.NONE);
       try (FanOut watchers = FanOut.open(connector, members, keys, WATCHERS, 1)) {
@@ -189,7 +198,10 @@ public final class TrainingLoad {
     }
   }
 
-  /** Clients retry for ever, so they would spin on if the training were killed. */
+  /**
+   * Exits when the parent process does. The clients retry forever, so they would keep running if
+   * the training were killed.
+   */
   private static void haltWithParent() {
     ProcessHandle.current()
         .parent()
@@ -203,7 +215,7 @@ public final class TrainingLoad {
     return Arrays.stream(urls.split(",", -1)).map(Endpoint::parse).toList();
   }
 
-  /** Instances with consecutive numbers register and renew, and a tenth of them leave. */
+  /** Registers and renews consecutively numbered instances, then deregisters a tenth of them. */
   private static void runDialect(
       OtherRegistry protocol, Endpoint member, int first, int count, int puts) throws IOException {
     for (int attempt = 1; ; attempt++) {
@@ -224,7 +236,8 @@ public final class TrainingLoad {
   }
 
   /**
-   * New keys in bulk: the engines filter, count and merge them with code that a few keys never run.
+   * Loads new keys in bulk, which exercises the engines' code for filtering, counting and merging
+   * keys. A small store never runs that code.
    */
   private static void fill(Connector connector, List<Endpoint> members) throws IOException {
     try (Load load =
@@ -250,7 +263,7 @@ public final class TrainingLoad {
     }
   }
 
-  /** Runs a registry whose leases are renewed by timers, and expire. */
+  /** Runs a registry in which leases are renewed by timers and abandoned leases expire. */
   private static void runRegistry(Connector connector, List<Endpoint> members, Style style) {
     RegistryShape shape =
         RegistryShape.quiet(INSTANCES, 4 * WATCHERS, WATCHERS, style).withTtl(TTL_SECONDS);

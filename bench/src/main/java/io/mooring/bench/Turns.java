@@ -7,12 +7,12 @@ import java.util.List;
 import picocli.CommandLine.Option;
 
 /**
- * Gives targets their turns. One that fails gets no further turn, and the others go on. Has the
- * option of the loads that have rounds.
+ * Runs rounds, in which each target gets one turn. A target that fails gets no more turns, and the
+ * others continue. Declares the {@code --rounds} option.
  */
 final class Turns {
 
-  /** What one target does in a round. */
+  /** One target's measurement in a round. */
   @FunctionalInterface
   interface Turn<T> {
     void run(T target) throws IOException;
@@ -29,7 +29,7 @@ final class Turns {
     this.progress = progress;
   }
 
-  /** Changes the default. */
+  /** Changes the default number of rounds. */
   void prefer(int usualRounds) {
     rounds = usualRounds;
   }
@@ -41,8 +41,8 @@ final class Turns {
   /**
    * Runs all rounds.
    *
-   * @param name what the progress calls a round
-   * @throws IOException when no target is left
+   * @param name the name of a round in progress messages
+   * @throws IOException if every target has failed
    */
   void take(String name, List<Subject> subjects, Turn<Subject> turn) throws IOException {
     for (int round = 0; round < rounds; round++) {
@@ -57,8 +57,8 @@ final class Turns {
   }
 
   /**
-   * Another target begins each round, and the direction changes, so that none always follows the
-   * same.
+   * Returns the order of the targets in a round. The first target and the direction vary, so that
+   * no target always follows the same one.
    */
   static <T> List<T> order(int round, List<T> targets) {
     List<T> order = new ArrayList<>(targets);
@@ -74,9 +74,9 @@ final class Turns {
   }
 
   /**
-   * Gives each target one turn.
+   * Gives each remaining target one turn.
    *
-   * @throws IOException when no target is left
+   * @throws IOException if every target has failed
    */
   static void once(List<Subject> subjects, Turn<Subject> turn) throws IOException {
     for (Subject subject : subjects.stream().filter(it -> !it.lost).toList()) {

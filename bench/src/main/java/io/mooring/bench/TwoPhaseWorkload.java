@@ -10,18 +10,19 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * A load whose turn has two phases: a fixed rate that is the same for all targets, which gives
- * latencies that can be compared, and then full load, which gives the throughput.
+ * A workload whose turns have two phases. The first runs at the same fixed rate for all targets,
+ * which makes their latencies comparable. The second runs at full load and measures throughput.
  *
- * <p>Turns are short, so that the targets of a round meet the same noise, and many rounds narrow
- * the intervals. Each target settles at the end of its turn, and {@link Cost} charges it for that.
+ * <p>Turns are short, so that all targets in a round see the same noise, and so that there are
+ * enough rounds to narrow the confidence intervals. Each target finishes its deferred work at the
+ * end of its turn, and {@link Cost} charges it for that work.
  */
 abstract class TwoPhaseWorkload extends RoundsWorkload {
 
-  // The rehearsals and rounds of one target get the usual time, or less after a slow start.
+  // Time budget per target for the warm-up rounds and measured rounds. A slow startup reduces it.
   private static final int USUAL_SECONDS = 59;
   private static final int LEAST_SECONDS = 48;
-  private static final int SECONDS_WITH_START = 97; // three targets end within five minutes
+  private static final int SECONDS_WITH_START = 97; // three targets finish within five minutes
 
   private static final int WARM_UP_SECONDS = 16;
   private static final int SETTLING_SECONDS = 2;
@@ -39,14 +40,14 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
           "Number of times each target is measured [as many as fit in a minute; at least 3]")
   private @Nullable Integer rounds;
 
-  /** Whether the rehearsals are over. */
+  /** Whether the warm-up rounds are over, so that rounds are recorded. */
   boolean counting;
 
   final Metric throughput;
   final Cost cost;
 
   /**
-   * Creates the load.
+   * Creates the workload.
    *
    * @param unit what the throughput counts, such as {@code request}
    */
@@ -76,14 +77,15 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
   }
 
   /**
-   * Rehearses rounds until the compilers rest. A warm-up has only full load, so a JVM compiles
-   * again when it first meets the other phase and the end of a turn.
+   * Runs unrecorded rounds until the JIT compilers are idle, and then the measured rounds. The
+   * warm-up runs only at full load, so the JVM recompiles when it first sees the fixed-rate phase
+   * and the end of a turn.
    */
   @Override
   final void measure(List<Subject> subjects) throws IOException {
-    Turns.once(subjects, Subject::compactAll); // the history of the warm-up is no turn's work
+    Turns.once(subjects, Subject::compactAll); // don't charge the warm-up's history to a turn
     Subject.awaitRest(subjects);
-    double turnBudget = 4 * Math.max(1, seconds); // settling takes as long after a shorter phase
+    double turnBudget = 4 * Math.max(1, seconds); // a shorter phase doesn't settle any faster
     int rehearsals = Math.min(MOST_REHEARSALS, (int) (warmUp.mostSeconds() / turnBudget));
     double leftSeconds = SECONDS_WITH_START - (double) progress.elapsedSeconds() / subjects.size();
     leftSeconds = Math.max(LEAST_SECONDS, Math.min(USUAL_SECONDS, leftSeconds));

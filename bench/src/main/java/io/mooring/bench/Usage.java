@@ -20,13 +20,13 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * The syntax and the help of {@code mooring bench}, which follow from the annotations of its loads.
- * The command accepts the options of all loads, as texts and in any place; {@link Plan} gives each
- * load those that it declares.
+ * Derives the syntax and help of {@code mooring bench} from the workloads' annotations. The command
+ * accepts the options of all workloads, as strings and in any position; {@link Plan} then gives
+ * each workload the ones it declares.
  */
 public final class Usage {
 
-  /** What the other commands call these options. A load knows an option by its first name. */
+  /** Aliases that match the option names of other commands. Workloads see only the primary name. */
   private static final Map<String, String> SYNONYMS =
       Map.of("--members", "--nodes", "--engines", "--storage-engine");
 
@@ -48,7 +48,7 @@ public final class Usage {
           "--like",
           "--output");
 
-  /** A word that begins with an operation. */
+  /** Matches an argument that starts with an operation name. */
   private static final Pattern OPERATION =
       Pattern.compile("(put|get|compare-and-put|range|txn|delete|lease|renew)([-=,].*)?");
 
@@ -106,7 +106,8 @@ public final class Usage {
   }
 
   /**
-   * Returns a model for the help of the first workload among the words, or else for the overview.
+   * Returns the help model for the first workload named in {@code words}, or for the overview if
+   * there is none.
    */
   public CommandSpec help(List<String> words) {
     for (String word : words) {
@@ -180,7 +181,9 @@ public final class Usage {
     return none.declaredBy(new RunOptions());
   }
 
-  /** Returns the options of a command line that was parsed with the {@link #declare}d model. */
+  /**
+   * Extracts the options from a command line that was parsed with the model from {@link #declare}.
+   */
   public Arguments arguments(ParseResult parsed) {
     Map<String, List<String>> texts = new LinkedHashMap<>();
     for (OptionSpec option : parsed.matchedOptions()) {
@@ -198,7 +201,7 @@ public final class Usage {
   }
 
   private static OptionSpec.Builder asText(OptionSpec option) {
-    // A list with commas is one value, which a later one replaces.
+    // A comma-separated list counts as one value, so a later occurrence replaces it.
     boolean repeatable = option.isMultiValue() && option.splitRegex().isEmpty();
     Class<?> textType = repeatable ? String[].class : String.class;
     String name = option.longestName();

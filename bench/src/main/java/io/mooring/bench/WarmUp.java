@@ -23,28 +23,39 @@ import java.util.stream.IntStream;
 import picocli.CommandLine.Option;
 
 /**
- * Lets targets reach their full speed, judged by the curve and not by the clock, and keeps the
- * curves for the report. Has the option of the loads that need it.
+ * Warms up targets until their throughput stops rising, rather than for a fixed time, and keeps the
+ * curves for the report. Declares the {@code --warm-up} option.
  */
 final class WarmUp {
 
-  /** Time between two points of the curves. */
+  /** Interval between the points of a curve. */
   static final long STEP_MS = 500;
 
   private static final double STILL_RISING = 1.05;
   private static final int TREND_SECONDS = 3;
   private static final double SHARE_OF_SLOWEST = 0.5;
 
-  /** With busier compilers a flat curve is only a plateau: the fast code is still being made. */
+  /**
+   * Above this level of JIT activity, a flat curve is only a plateau, because optimized code is
+   * still being compiled.
+   */
   static final long IDLE_COMPILER_MS_PER_SECOND = 100;
 
-  /** A JVM goes on compiling a little for minutes; only this much spoils the rounds. */
+  /**
+   * A JVM keeps compiling a little for minutes. Only JIT activity above this level distorts the
+   * rounds.
+   */
   private static final long BUSY_COMPILER_MS_PER_SECOND = 200;
 
-  /** A first round that is every target's slowest is chance, unless it lacks this much. */
+  /**
+   * If every target's first round is its slowest, that counts as chance unless each is also below
+   * this fraction of its median.
+   */
   private static final double SLOW_FIRST_ROUND = 0.85;
 
-  /** Full load that reports its progress, and ends when that tells it to. */
+  /**
+   * A full-load phase that reports its progress to a listener, and stops when the listener says so.
+   */
   interface FullLoad {
     void run(Load.Progress watcher) throws IOException;
   }
@@ -66,7 +77,7 @@ final class WarmUp {
     this.progress = progress;
   }
 
-  /** Changes the default. */
+  /** Changes the default maximum warm-up time. */
   void prefer(int usualSeconds) {
     mostSeconds = usualSeconds;
   }
@@ -75,19 +86,20 @@ final class WarmUp {
     return mostSeconds.doubleValue();
   }
 
-  /** Warms up one target. */
   void run(Target target, FullLoad load) throws IOException {
     run(target.name(), () -> ProcessUsage.compilerMs(target.processes()), load);
   }
 
-  /** Warms up a target whose compilers have used the given CPU time so far. */
+  /**
+   * Warms up a target. {@code compilerMs} supplies the cumulative CPU time of its JIT compilers.
+   */
   void run(String target, LongSupplier compilerMs, FullLoad load) throws IOException {
     follow(target, new Trend(compilerMs, /* endsWhenFlat= */ true), load);
   }
 
   /**
-   * Warms up a target for the longest time, under a load whose rate swings so much that its curve
-   * can look flat by chance.
+   * Warms up a target for the maximum time. Use this for a workload whose rate varies so much that
+   * its curve can look flat by chance.
    */
   void runForLongestTime(String target, LongSupplier compilerMs, FullLoad load) throws IOException {
     follow(target, new Trend(compilerMs, /* endsWhenFlat= */ false), load);
@@ -103,15 +115,16 @@ final class WarmUp {
     }
   }
 
-  /** Returns what each target did a second during its warm-up, in steps of {@link #STEP_MS}. */
+  /** Returns each target's throughput during its warm-up, in steps of {@link #STEP_MS}. */
   Section.Curves curves() {
     return new Section.Curves(curves, List.of(), STEP_MS);
   }
 
   /**
-   * Returns half of what the slowest target can do, so that none is overloaded, in two digits.
+   * Returns a rate that overloads no target: half of the slowest target's throughput, rounded down
+   * to two significant digits.
    *
-   * @param counted how many times the load counts one request or change
+   * @param counted how many times the warm-up throughput counts each request or change
    */
   double commonRate(int counted) {
     double slowest = rates.values().stream().mapToDouble(rate -> rate / counted).min().orElse(0);
@@ -120,18 +133,26 @@ final class WarmUp {
     return Math.floor(rate / unit) * unit;
   }
 
-  /** Lets the measured rounds show, too, whether the targets were warm. */
+  /**
+   * Supplies the metrics of the measured rounds, as further evidence of whether the targets were
+   * warm.
+   */
   void judgeAlsoBy(Metric rates, Metric compilerMsPerSecond) {
     roundRates = rates;
     roundCompilerMs = compilerMsPerSecond;
   }
 
-  /** Notes that the warm-up has gone on behind the curves, so that their ends say nothing. */
+  /**
+   * Records that warm-up rounds followed the curves, so that a curve that was still rising no
+   * longer matters.
+   */
   void rehearsed() {
     risingCurves.clear();
   }
 
-  /** Whether the compilers of a target took more than so much in most rounds so far. */
+  /**
+   * Whether a target's median JIT compiler time in the rounds so far exceeds {@code msPerSecond}.
+   */
   boolean compiles(String target, long msPerSecond) {
     return !roundCompilerMs.values(target).isEmpty()
         && roundCompilerMs.median(target) > msPerSecond;
@@ -152,7 +173,10 @@ final class WarmUp {
     return rising;
   }
 
-  /** A gain that all targets share is the machine's, and cancels out in the ratios of a round. */
+  /**
+   * Whether a target got significantly faster during the rounds. A gain shared by all targets is
+   * attributed to the machine, and cancels out in each round's ratios.
+   */
   private boolean gains(String target) {
     List<Double> own = growth(target);
     List<List<Double>> others =
@@ -166,7 +190,10 @@ final class WarmUp {
         && (others.isEmpty() || others.stream().anyMatch(other -> exceeds(own, other)));
   }
 
-  /** Returns the rate of each round of the later half, divided by its like in the earlier half. */
+  /**
+   * Returns the rate of each round in the second half, divided by that of the corresponding round
+   * in the first half.
+   */
   private List<Double> growth(String target) {
     List<Double> all = roundRates.values(target);
     int firstLater = (all.size() + 1) / 2;
@@ -195,14 +222,17 @@ final class WarmUp {
             warning.formatted(String.join(", ", stillRising()), Text.decimal(mostSeconds() * 4)));
   }
 
-  /** Decides whether the rate still rises, from the mean of the last seconds and those before. */
+  /**
+   * Decides whether throughput is still rising, by comparing the mean of the last few seconds with
+   * that of the seconds before.
+   */
   private final class Trend implements Load.Progress {
     private final List<Double> curve = new ArrayList<>();
     private final List<Long> counts = new ArrayList<>(List.of(0L));
     private final LongSupplier compilerMs;
     private final boolean endsWhenFlat;
     private long seenCompilerMs;
-    private int quietSeconds; // of the compilers
+    private int quietSeconds; // consecutive seconds with idle JIT compilers
     private double stepStart;
     private long stepCount;
     private double meanRate;
@@ -237,14 +267,19 @@ final class WarmUp {
       return ended;
     }
 
-    /** Mean rate of some seconds that ended the given number of seconds ago. */
+    /**
+     * Returns the mean rate over a window of {@code seconds} that ended {@code ago} seconds ago.
+     */
     private double rate(int ago, int seconds) {
       int last = counts.size() - 1 - ago;
       int first = Math.max(0, last - seconds);
       return last <= first ? 0 : (double) (counts.get(last) - counts.get(first)) / (last - first);
     }
 
-    /** A warm-up of one second ends before its first whole second is counted. */
+    /**
+     * Returns the recent rate. Falls back to the overall mean, because a one-second warm-up ends
+     * before its first full second is counted.
+     */
     double lastRate() {
       return counts.size() > 1 ? rate(0, TREND_SECONDS) : meanRate;
     }

@@ -45,7 +45,7 @@ final class WatchBench extends TwoPhaseWorkload {
     super(setup, Metric.rate("Events delivered", "all watchers combined"), "event");
   }
 
-  /** The watchers last for one turn, so that they cost the other targets and loads nothing. */
+  /** Opens watchers for a single turn, so that they don't affect other targets or workloads. */
   private FanOut open(Subject subject) throws IOException {
     return FanOut.open(
         subject.connector, subject.recipients(), subject.space, watchers, setup.run().threads());

@@ -23,25 +23,25 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /**
- * One load of the command line, which becomes one section of the report.
+ * One workload on the command line, which produces one section of the report.
  *
- * <p>picocli's annotations on the class declare its name, its help and its options: its own as
- * fields, and the groups that it {@link #uses}. They are filled after the constructor has run. Its
- * methods belong to the main thread.
+ * <p>Its name, help and options are declared with picocli annotations. The options are its own
+ * annotated fields plus the groups that it {@link #uses}, and they are set after the constructor
+ * has run. All methods run on the main thread.
  */
 abstract class Workload {
 
-  /** The targets that a load can measure. */
+  /** The kinds of target that a workload can measure. */
   enum Scope {
-    /** Also running servers. */
+    /** Any server, including an external one. */
     ANY_SERVER,
-    /** It needs the processes or the files of a server, and skips a running one. */
+    /** Needs the server's processes or files, and skips external servers. */
     STARTED_SERVERS,
-    /** It kills servers or destroys their data, so the run must not have a running one. */
+    /** Kills servers or destroys their data, so the run must not include an external server. */
     DISPOSABLE_SERVERS,
-    /** It starts members of Mooring with flags of its own, for each engine. */
+    /** Starts Mooring members with its own flags, for each engine. */
     OWN_MEMBERS,
-    /** It starts members of Mooring with flags of its own, for the first engine only. */
+    /** Starts Mooring members with its own flags, for the first engine only. */
     OWN_MEMBERS_OF_ONE_ENGINE;
 
     boolean startsOwnMembers() {
@@ -53,7 +53,7 @@ abstract class Workload {
   final Progress progress;
   final Set<String> warnings = new LinkedHashSet<>();
 
-  // The groups of options. The last two are its own; all loads of the setup share the others.
+  // Option groups. The last two belong to this workload; the others are shared through the setup.
   final StoreOptions store;
   final ClientOptions clients;
   final ClusterOptions cluster;
@@ -62,22 +62,27 @@ abstract class Workload {
   final Turns turns;
   final WarmUp warmUp;
 
-  /** The servers beside the targets that {@link #measure} has started itself. */
+  /**
+   * Servers that {@link #measure} started in addition to the targets, for listing in the report.
+   */
   final List<Report.TargetFacts> peers = new ArrayList<>();
 
-  /** Those of its declared options on which its results do not depend. */
+  /** Declared options that do not affect this workload's results. */
   final Set<String> unusedOptions = new HashSet<>();
 
-  /** The size of the clusters unless another is asked for. */
+  /** The default cluster size. */
   int usualMembers = 1;
 
-  /** Whether it loads the keys itself, so that targets need not have them before. */
+  /** Whether the workload loads its own keys, so that targets need not be filled first. */
   boolean loadsKeys;
 
-  /** Whether its clients use TLS, and log in again after a member has restarted. */
+  /**
+   * Whether it supports {@code --production}: its clients use TLS, and log in again after a member
+   * restarts.
+   */
   boolean suitsProduction;
 
-  /** Whether the options that {@code --quick} sets make it short. */
+  /** Whether the options that {@code --quick} sets are enough to make it short. */
   boolean suitsQuick;
 
   final Scope scope;
@@ -97,46 +102,50 @@ abstract class Workload {
     warmUp = new WarmUp(progress);
   }
 
-  /** Declares exactly the groups of options that it takes, since {@link Plan} names all others. */
+  /**
+   * Declares the option groups that this workload accepts. List exactly those it needs, because
+   * {@link Plan} reports all other options as unused.
+   */
   final void uses(Object... optionGroups) {
     groups.addAll(List.of(optionGroups));
   }
 
-  /** Returns the objects whose fields are its options. */
+  /** Returns the objects whose fields hold this workload's options. */
   final List<Object> optionHolders() {
     return Stream.concat(groups.stream(), Stream.of(this)).toList();
   }
 
-  /** Returns the word that chooses it. */
+  /** Returns the workload's name on the command line. */
   String name() {
     return getClass().getAnnotation(Command.class).name();
   }
 
   /**
-   * Checks its options together, before anything is started.
+   * Validates the combination of options, before anything is started.
    *
-   * @throws IllegalArgumentException names what is wrong
+   * @throws IllegalArgumentException if it is invalid
    */
   void check() {}
 
-  /** Returns about how long it takes for one target; NaN if that depends on the target's speed. */
+  /** Estimates the duration for one target; NaN if that depends on the target's speed. */
   double expectedSeconds() {
     return Double.NaN;
   }
 
-  /** Prepares one target; for the first load, this follows directly after the target's start. */
+  /** Prepares one target. For the first workload, this runs right after the target starts. */
   void warmUp(Subject subject) throws IOException {}
 
-  /** Measures all targets; unless it is overridden, in one turn each. */
+  /** Measures all targets. By default, each gets one {@link #turn}. */
   void measure(List<Subject> subjects) throws IOException {
     Turns.once(subjects, subject -> turn(subject, subjects));
   }
 
-  /** Measures one of the targets once. A load that has its own {@link #measure} may not need it. */
+  /** Measures one target once. A workload that overrides {@link #measure} may not need this. */
   void turn(Subject subject, List<Subject> all) throws IOException {}
 
   /**
-   * Gives a target its members and keys back, if the load has lost them and another one follows.
+   * Restores the members and keys that this workload removed from a target. Called only if another
+   * workload follows.
    */
   void restore(Subject subject) throws IOException {
     if (subject.target instanceof LocalServers servers && servers.processes().isEmpty()) {
@@ -148,17 +157,20 @@ abstract class Workload {
   }
 
   /**
-   * Returns what has been measured so far, without side effects. It is also called at each step of
+   * Returns the results so far, without side effects. It is also called at each progress step of
    * {@link #measure}, so that an interrupted run keeps its results.
    */
   abstract Section report();
 
-  /** Returns those of its warnings so far that can void an answer. */
+  /** Returns the warnings so far that can make the verdict unreliable. */
   Map<Doubt, String> doubts() {
     return Map.of();
   }
 
-  /** Begins a report, with the warnings so far and the settings that every load must name. */
+  /**
+   * Creates a report section with the warnings so far, and with the settings that every workload
+   * must mention.
+   */
   final Section section(String description, List<Metric> metrics) {
     String settings =
         (groups.contains(compaction) ? compaction.describe() : "")

@@ -4,12 +4,12 @@ import io.mooring.bench.options.Arguments;
 import java.util.List;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** All loads that there are. */
+/** The list of all workloads. */
 final class Workloads {
 
   private Workloads() {}
 
-  /** Returns a new one of each load that has a name, in the order of the help. */
+  /** Returns a new instance of each named workload, in the order in which the help lists them. */
   static List<Workload> all(Setup setup) {
     return List.of(
         new OperationsBench(setup),
@@ -38,7 +38,10 @@ final class Workloads {
         new ConsulBench(setup));
   }
 
-  /** Returns a new load for a word of the command line. What names none is taken for a mix. */
+  /**
+   * Returns a new workload for a command-line argument. An unknown name is treated as a request
+   * mix.
+   */
   static Workload named(String word, Setup setup) {
     return all(setup).stream()
         .filter(load -> load.name().equals(word))
@@ -46,7 +49,7 @@ final class Workloads {
         .orElseGet(() -> new MixBench(word, setup));
   }
 
-  /** Returns the options on which the results of a load depend. */
+  /** Returns the options that affect a workload's results. */
   static List<OptionSpec> optionsOf(Workload load, Arguments arguments) {
     return load.optionHolders().stream()
         .flatMap(holder -> arguments.declaredBy(holder).stream())

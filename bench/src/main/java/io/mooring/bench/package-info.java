@@ -1,6 +1,7 @@
 /**
- * The command {@code mooring bench}: it starts servers, puts load on them in turn, and writes a
- * page. It knows servers only through etcd's API, so that Mooring and etcd are measured alike.
+ * The {@code mooring bench} command, which starts servers, runs workloads against them in turn and
+ * writes a report. It sends requests only through the servers' network APIs, so Mooring and etcd
+ * are measured the same way. Start with {@link Benchmark}, then {@link Workload}.
  *
  * <p>Internal: not a supported API.
  */

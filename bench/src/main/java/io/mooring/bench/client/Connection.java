@@ -15,17 +15,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One HTTP/2 connection with many gRPC calls at a time.
+ * An HTTP/2 connection that multiplexes gRPC calls.
  *
- * <p>Requests gather in one buffer, which is written when the event loop has read all that has
- * arrived, or at {@link #flush}. A batch of replies and the requests that follow them thus cost two
- * system calls. Requests that exceed the server's flow control window wait in the order of their
- * arrival.
+ * <p>Requests accumulate in one buffer, which is written when the event loop has finished reading,
+ * or on {@link #flush}. A batch of responses and the requests that they trigger therefore cost two
+ * system calls. Requests that exceed the server's flow-control window are queued in order.
  */
 @SuppressWarnings({
   "FutureReturnValueIgnored",
   "ReferenceEquality"
-}) // Netty's futures; calls are unique
+}) // Netty futures; calls use identity
 public final class Connection extends ByteToMessageDecoder {
 
   private static final long GO_PING = 0x02041010_090e0707L;
@@ -39,12 +38,12 @@ public final class Connection extends ByteToMessageDecoder {
   private static final int MAX_FRAME_BYTES = 16_384;
   private static final int FIRST_WINDOW_BYTES = 65_535;
 
-  /** The window that this client gives to the server, so large that it never holds back replies. */
+  /** This client's receive window, which is large enough never to delay responses. */
   private static final int RECEIVE_WINDOW_BYTES = 1 << 30;
 
   private static final int OUT_BYTES = 64 << 10;
 
-  /** The buffer of a connection that says little, of which there may be tens of thousands. */
+  /** Buffer size for a low-traffic connection, of which there may be tens of thousands. */
   private static final int SMALL_OUT_BYTES = 512;
 
   private static final byte[] PREFACE =
@@ -69,15 +68,15 @@ public final class Connection extends ByteToMessageDecoder {
   private boolean pinging;
   private @Nullable String lost;
 
-  // The DATA frame of which only a part has arrived; no bytes are missing without one.
+  // The partially received DATA frame. If there is none, missingDataBytes is 0.
   private int missingDataBytes;
   private int dataFlags;
   private int dataStream;
 
-  /** A body, or the rest of one, that waits for the server's flow control. */
+  /** A request body, or its remainder, that is blocked by flow control. */
   private record Waiting(Call call, ByteBuf body, boolean last) {}
 
-  /** One call. It stays usable until its {@link Replies} have had its end. */
+  /** One gRPC call. It is usable until {@link Replies#end} has been called. */
   public final class Call {
     private final int stream;
     private final Replies replies;
@@ -97,7 +96,7 @@ public final class Connection extends ByteToMessageDecoder {
      * Sends one message.
      *
      * @param message the encoded protobuf message, which is copied
-     * @param last whether the client sends nothing more on this call
+     * @param last whether to half-close the stream after this message
      */
     public void send(ByteBuf message, boolean last) {
       if (lost == null && calls.get(stream) == this) {
@@ -105,7 +104,10 @@ public final class Connection extends ByteToMessageDecoder {
       }
     }
 
-    /** Ends the call at once, as a client that has all it wants. No callback follows. */
+    /**
+     * Cancels the call immediately, like a client that needs no more responses. No callback
+     * follows.
+     */
     public void cancel() {
       if (calls.remove(stream) != null && lost == null) {
         frame(4, Http2FrameTypes.RST_STREAM, 0, stream);
@@ -123,9 +125,9 @@ public final class Connection extends ByteToMessageDecoder {
   }
 
   /**
-   * Creates the handler of a channel.
+   * Creates the channel handler.
    *
-   * @param token the token of a logged-in user, or null
+   * @param token the authentication token, or null
    * @param opened runs once calls can be made
    */
   Connection(Endpoint server, @Nullable String token, Runnable opened) {
@@ -136,20 +138,21 @@ public final class Connection extends ByteToMessageDecoder {
     setCumulator(MERGE_CUMULATOR);
   }
 
-  /** Returns why the connection is no longer usable, or null. */
+  /** Returns why the connection was lost, or null if it has not been. */
   public @Nullable String lost() {
     return lost;
   }
 
   /**
-   * Answers data with a window update and a ping, unless a ping is under way. grpc-go estimates the
-   * bandwidth this way, so a reply that travels alone wakes its server once more.
+   * Makes the connection respond to data with a window update and a ping, unless a ping is
+   * outstanding. This imitates grpc-go's bandwidth estimation, which costs the server an extra
+   * wakeup for each unbatched response.
    */
   public void pingAfterData() {
     pingsAfterData = true;
   }
 
-  /** Tells the server this timeout with each call. Before the first call. */
+  /** Sends this timeout with every call. Must be set before the first call. */
   public void setTimeout(int seconds) {
     headers.timeoutSeconds = seconds;
   }
@@ -160,7 +163,7 @@ public final class Connection extends ByteToMessageDecoder {
     headers.forgetBlocks();
   }
 
-  /** Opens a call without sending a message yet. */
+  /** Opens a call without sending a message. */
   public Call open(String path, Replies replies) {
     Call call = new Call(nextStream, replies);
     nextStream += 2;
@@ -177,14 +180,17 @@ public final class Connection extends ByteToMessageDecoder {
     return call;
   }
 
-  /** Makes a call with one request. */
+  /** Starts a call with a single request. */
   public Call call(String path, ByteBuf request, Replies replies) {
     Call call = open(path, replies);
     call.send(request, true);
     return call;
   }
 
-  /** Sends what has gathered. Callbacks of this connection need not call it. */
+  /**
+   * Writes the buffered requests. This connection's callbacks need not call it, because it flushes
+   * after each read.
+   */
   public void flush() {
     if (!reading && context != null && lost == null && out.isReadable()) {
       ByteBuf full = out;
@@ -194,7 +200,7 @@ public final class Connection extends ByteToMessageDecoder {
     }
   }
 
-  /** Closes the connection. Calls that are open end with {@link Replies#UNAVAILABLE}. */
+  /** Closes the connection. Open calls end with {@link Replies#UNAVAILABLE}. */
   public void close() {
     if (context != null) {
       context.close();
@@ -267,7 +273,7 @@ public final class Connection extends ByteToMessageDecoder {
     ctx.fireChannelActive();
   }
 
-  /** Sends the preface. With TLS, the caller does so after the handshake. */
+  /** Sends the HTTP/2 preface. With TLS, {@link Connector} calls this after the handshake. */
   void start(ChannelHandlerContext ctx) {
     if (out != Unpooled.EMPTY_BUFFER) {
       return;
@@ -325,8 +331,8 @@ public final class Connection extends ByteToMessageDecoder {
   }
 
   /**
-   * Takes what has arrived of a DATA frame. If those bytes waited for the rest, the decoder would
-   * copy each later read behind them, and so nearly every byte of a large reply.
+   * Consumes the available part of a DATA frame. If those bytes stayed in the decoder until the
+   * rest arrived, it would append every later read to them, copying nearly all of a large response.
    */
   private void partOfData(ByteBuf in) {
     int length = Math.min(missingDataBytes, in.readableBytes());
@@ -336,7 +342,10 @@ public final class Connection extends ByteToMessageDecoder {
     in.readerIndex(end);
   }
 
-  /** Joins a header block with its continuations. Returns its end, or −1 if a part is missing. */
+  /**
+   * Joins a HEADERS frame with its CONTINUATION frames. Returns the index after the last one, or -1
+   * if the block is incomplete.
+   */
   private int headersInParts(ByteBuf in, int start, int firstEnd, int stream, int flags)
       throws Http2Exception {
     ByteBuf whole = Unpooled.buffer();
@@ -398,7 +407,7 @@ public final class Connection extends ByteToMessageDecoder {
         sendWaiting();
       }
       default -> {
-        // Other frames, such as PRIORITY, ask nothing of a client.
+        // Other frames, such as PRIORITY, need no action.
       }
     }
   }
@@ -476,7 +485,7 @@ public final class Connection extends ByteToMessageDecoder {
     }
   }
 
-  /** Hands over the messages of a call. One that is split over frames is put together first. */
+  /** Delivers a call's messages, reassembling any that span several frames. */
   private void messages(Call call, ByteBuf in, int length) {
     ByteBuf from = in;
     int end = in.readerIndex() + length;

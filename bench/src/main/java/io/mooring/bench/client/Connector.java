@@ -41,8 +41,8 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Opens connections, and makes single calls for threads that may wait. */
-@SuppressWarnings("FutureReturnValueIgnored") // timers and callbacks, which nobody awaits
+/** Opens connections and makes one-off calls. Blocking methods must not run on an event loop. */
+@SuppressWarnings("FutureReturnValueIgnored") // fire-and-forget timers and callbacks
 public final class Connector implements AutoCloseable {
 
   private static final int CONNECT_TIMEOUT_MS = 5_000;
@@ -50,13 +50,13 @@ public final class Connector implements AutoCloseable {
   private static final String AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
 
   /**
-   * How clients identify themselves.
+   * A client's TLS settings and credentials.
    *
-   * @param trusted the certificates of the authorities to trust, or null for those of the JVM
-   * @param certificate the client's certificate, or null
+   * @param trusted the CA certificates to trust, or null for the JVM's defaults
+   * @param certificate the client certificate, or null
    * @param key its private key, or null
    * @param user {@code name:password}, or null
-   * @param verifies whether the certificate of the server is checked
+   * @param verifies whether to verify the server certificate
    */
   public record Credentials(
       @Nullable Path trusted,
@@ -88,7 +88,7 @@ public final class Connector implements AutoCloseable {
   private final SslContext tls;
   private volatile @Nullable String token;
 
-  /** Creates a connector with event loops of its own. */
+  /** Creates a connector with its own event loops. */
   public Connector(int threads, Credentials credentials) throws SSLException {
     this(
         new MultiThreadIoEventLoopGroup(
@@ -103,15 +103,18 @@ public final class Connector implements AutoCloseable {
     this.tls = tls;
   }
 
-  /** Returns a connector on the same event loops, which closes with this one. */
+  /**
+   * Returns a connector with other credentials. It shares this one's event loops, and so closes
+   * with it.
+   */
   public Connector with(Credentials others) throws SSLException {
     return new Connector(loops, others, tlsContext(others));
   }
 
   /**
-   * Returns a connector with the present token, whose handshakes cost this JVM little: it trusts
-   * only this certificate of a server, and uses BoringSSL where that loads. Sessions are then not
-   * resumed, since each connection stands for another program.
+   * Returns a connector with the current token and cheap TLS handshakes: it trusts only this server
+   * certificate, and uses BoringSSL if available. With BoringSSL, session resumption is disabled,
+   * because each connection represents a different client.
    */
   public Connector pinning(Path certificate) throws SSLException {
     boolean hasBoringSsl = !OperatingSystem.hasMusl() && OpenSsl.isAvailable();
@@ -129,7 +132,7 @@ public final class Connector implements AutoCloseable {
   }
 
   private static SslContext tlsContext(Credentials credentials) throws SSLException {
-    // Netty would take BoringSSL, which accepts fewer kinds of certificates.
+    // Netty would default to BoringSSL, which accepts fewer kinds of certificates.
     SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
     if (!credentials.verifies()) {
       builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
@@ -158,17 +161,17 @@ public final class Connector implements AutoCloseable {
     return loops.executorCount();
   }
 
-  /** Returns the next event loop, in turn. */
+  /** Returns the next event loop, round-robin. */
   public EventLoop nextLoop() {
     return (EventLoop) loops.next();
   }
 
   /**
-   * Gets a token for the user of the credentials, if there is one. Connections that are opened
-   * afterwards send it with each call.
+   * Gets a token, if the credentials have a user. Connections opened afterward send it with each
+   * call.
    *
-   * @return false if the server has no users, and so needs no token
-   * @throws IOException when the server refuses the user
+   * @return false if the server has authentication disabled, and so needs no token
+   * @throws IOException if the server rejects the credentials
    */
   public boolean logIn(Endpoint server) throws IOException {
     @Nullable String user = credentials.user();
@@ -185,7 +188,10 @@ public final class Connector implements AutoCloseable {
     }
   }
 
-  /** Gets a token for one connection alone, if there is a user. On its event loop. */
+  /**
+   * Gets a token for one connection only, if the credentials have a user. Must be called on the
+   * connection's event loop.
+   */
   public CompletableFuture<Void> logIn(Connection connection) {
     @Nullable String user = credentials.user();
     if (user == null) {
@@ -249,7 +255,7 @@ public final class Connector implements AutoCloseable {
     return result;
   }
 
-  /** Adds TLS, and starts the connection once the server's certificate has been checked. */
+  /** Adds TLS, and starts the connection once the server certificate has been verified. */
   private void secure(
       Channel channel, Endpoint server, Connection connection, CompletableFuture<?> result) {
     String host = server.host();
@@ -272,9 +278,9 @@ public final class Connector implements AutoCloseable {
   }
 
   /**
-   * Makes one call on a connection of its own and waits for its last reply.
+   * Makes one call on a new connection, and waits for its last response.
    *
-   * @throws IOException when the call fails, with the server's reason
+   * @throws IOException if the call fails; the message includes the server's reason
    */
   public <T extends MessageLite> T call(
       Endpoint server, String path, MessageLite request, Parser<T> parser) throws IOException {
@@ -289,10 +295,9 @@ public final class Connector implements AutoCloseable {
   }
 
   /**
-   * Makes one call on a connection of its own, which closes when the result is complete or
-   * canceled.
+   * Makes one call on a new connection, which closes when the future completes or is canceled.
    *
-   * @return the last reply; fails with an {@link IOException}
+   * @return a future of the last response, which fails with an {@link IOException}
    */
   public CompletableFuture<ByteString> send(Endpoint server, String path, MessageLite request) {
     EventLoop loop = nextLoop();
@@ -313,7 +318,7 @@ public final class Connector implements AutoCloseable {
     return reply;
   }
 
-  /** Keeps the last message of a call until its end. */
+  /** Completes a future with a call's last message when the call ends. */
   private static final class Single implements Replies {
     private final CompletableFuture<ByteString> result;
     private ByteString last = ByteString.EMPTY;

@@ -6,22 +6,25 @@ import java.util.regex.Pattern;
 /**
  * The address of a server.
  *
- * @param host a name or an address
- * @param port the port that answers etcd's API
+ * @param host a host name or IP address
+ * @param port the port that serves the etcd API
  * @param tls whether the server expects TLS
  */
 public record Endpoint(String host, int port, boolean tls) {
 
   private static final int DEFAULT_PORT = 2379;
 
-  /** Scheme, host, port. {@code java.net.URI} finds no host in a name such as {@code kv_1}. */
+  /**
+   * Captures scheme, host and port. {@code java.net.URI} cannot parse a host name such as {@code
+   * kv_1}.
+   */
   private static final Pattern FORM =
       Pattern.compile("(?:(https?)://)?([\\w.-]+|\\[[\\w:.%]+])(?::(\\d{1,5}))?(?:/(?!/).*)?");
 
   /**
-   * Reads {@code host}, {@code host:port} or {@code http[s]://host:port}.
+   * Parses {@code host}, {@code host:port} or {@code http[s]://host:port}.
    *
-   * @throws IllegalArgumentException names what is wrong
+   * @throws IllegalArgumentException if the text has none of these forms
    */
   public static Endpoint parse(String text) {
     Matcher url = FORM.matcher(text);

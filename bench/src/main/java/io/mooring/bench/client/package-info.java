@@ -1,7 +1,7 @@
 /**
- * A gRPC client that costs the load generator as little CPU as possible: HTTP/2 frames written by
- * hand into one buffer for each connection. Each connection belongs to one event loop, and all of
- * its methods and callbacks run there.
+ * Minimal gRPC and HTTP/1.1 clients that use as little of the load generator's CPU as possible.
+ * Start with {@link Connection}, which writes HTTP/2 frames directly into one buffer per
+ * connection. It is confined to one event loop, where all of its methods and callbacks run.
  *
  * <p>Internal: not a supported API.
  */
