@@ -14,12 +14,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compresses the headers of requests and reads those of replies, for one connection.
+ * Encodes request headers and decodes response headers (HPACK) for one connection.
  *
- * <p>Requests use the dynamic table, as real clients do: after the first call each header costs one
- * byte, and the server looks it up instead of parsing text. For replies the client allows the
- * server no table, so equal bytes always mean the same headers. The few blocks that a server sends
- * all the time are therefore parsed once and then compared.
+ * <p>Requests use the dynamic table, as real clients do: after the first call each header takes one
+ * byte, and the server looks it up instead of parsing text. For responses, the client sets the
+ * table size to 0, so the same bytes always mean the same headers. The few blocks that a server
+ * sends repeatedly are therefore decoded once and then recognized by comparison.
  */
 final class HeaderBlocks {
 
@@ -31,16 +31,17 @@ final class HeaderBlocks {
   private record Known(ByteBuf block, Outcome outcome) {}
 
   /**
-   * What the headers of a reply say.
+   * The decoded response headers.
    *
-   * @param grpcStatus gRPC's number, or −1 when the block has none
+   * @param grpcStatus the gRPC status code, or -1 if the block has none
    */
   record Outcome(int httpStatus, int grpcStatus, String reason) {}
 
   private final List<String> table = new ArrayList<>();
 
   /**
-   * Blocks that only refer to the table, by path; a new entry of the table outdates all of them.
+   * Cached blocks that contain only table references, by path. A new table entry invalidates them
+   * all.
    */
   private final Map<String, byte[]> blocks = new HashMap<>();
 
@@ -52,12 +53,15 @@ final class HeaderBlocks {
   /** See {@link Connection#setTimeout}; 0 for none. */
   int timeoutSeconds;
 
-  /** Allows the next call another token. */
+  /** Clears the cached blocks, so that the next call can use a different token. */
   void forgetBlocks() {
     blocks.clear();
   }
 
-  /** Appends the header block of a call. All but the path must be the same for every call. */
+  /**
+   * Appends a call's header block. Only the path may differ between calls, unless {@link
+   * #forgetBlocks} is called in between.
+   */
   void write(ByteBuf out, String path, String authority, boolean tls, @Nullable String token) {
     byte @Nullable [] ready = blocks.get(path);
     if (ready != null) {
@@ -83,7 +87,7 @@ final class HeaderBlocks {
     field(out, "content-type", "application/grpc");
     field(out, "te", "trailers");
     if (path.endsWith("/LeaseKeepAlive")) {
-      field(out, "hasleader", "true"); // as the clients for Go and Java
+      field(out, "hasleader", "true"); // as the Go and Java clients do
     }
     if (timeoutSeconds > 0) {
       field(out, "grpc-timeout", timeoutSeconds + "S");
@@ -117,7 +121,10 @@ final class HeaderBlocks {
     out.writeCharSequence(text, StandardCharsets.US_ASCII);
   }
 
-  /** Writes an integer of HPACK (RFC 7541, section 5.1) behind the bits of its first byte. */
+  /**
+   * Writes an HPACK integer (RFC 7541, section 5.1), with {@code firstByte} supplying the flag
+   * bits.
+   */
   private static void number(ByteBuf out, int firstByte, int prefixBits, int value) {
     int limit = (1 << prefixBits) - 1;
     if (value < limit) {
@@ -133,7 +140,7 @@ final class HeaderBlocks {
     out.writeByte(rest);
   }
 
-  /** Reads a whole header block, which starts at the reader index and has the given length. */
+  /** Decodes a complete header block of {@code length} bytes, starting at the reader index. */
   Outcome read(ByteBuf in, int length) throws Http2Exception {
     for (int i = 0; i < known.size(); i++) {
       Known one = known.get(i);

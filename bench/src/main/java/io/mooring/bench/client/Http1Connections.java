@@ -15,9 +15,9 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Timed requests to a port on loopback, one at a time on each connection. Only the status of a
- * reply is checked: a full client needs as much CPU time for a heartbeat as the server. For one
- * thread.
+ * A minimal HTTP/1.1 client for timed requests to a loopback port, with one request in flight per
+ * connection. It checks only the response status, because a full client would use as much CPU time
+ * per heartbeat as the server. Not thread-safe.
  */
 public final class Http1Connections implements AutoCloseable {
 
@@ -34,7 +34,9 @@ public final class Http1Connections implements AutoCloseable {
     this.server = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
   }
 
-  /** Encodes a request that accepts JSON and gzip. Its body is ASCII, and is declared as JSON. */
+  /**
+   * Encodes a request that accepts JSON and gzip. The body must be ASCII, and is declared as JSON.
+   */
   public static byte[] request(String method, String path, String body) {
     return (method
             + " "
@@ -48,7 +50,7 @@ public final class Http1Connections implements AutoCloseable {
         .getBytes(UTF_8);
   }
 
-  /** Sends a request on an idle connection, or else on a new one. */
+  /** Sends a request on an idle connection, opening a new one if there is none. */
   public void send(byte[] request) throws IOException {
     SocketChannel channel = idle.isEmpty() ? connect() : idle.remove();
     if (channel.write(ByteBuffer.wrap(request)) < request.length) {
@@ -66,12 +68,12 @@ public final class Http1Connections implements AutoCloseable {
     return channel;
   }
 
-  /** Returns the number of requests without a reply. */
+  /** Returns the number of requests in flight. */
   public int waiting() {
     return waiting;
   }
 
-  /** Waits for at least one reply, and returns how many have come. */
+  /** Waits for at least one response, and returns how many arrived. */
   public int receive() throws IOException {
     long startNs = System.nanoTime();
     while (System.nanoTime() - startNs < PATIENCE_NS) {
@@ -84,9 +86,9 @@ public final class Http1Connections implements AutoCloseable {
   }
 
   /**
-   * Waits up to a time for bytes, and returns how many replies they end.
+   * Waits up to {@code timeoutMs} for data, and returns the number of responses that it completed.
    *
-   * @throws IOException also for a status that is not one of success
+   * @throws IOException on an I/O error or a status other than 2xx
    */
   public int receive(long timeoutMs) throws IOException {
     int before = waiting;

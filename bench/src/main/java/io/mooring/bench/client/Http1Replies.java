@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Locale;
 
-/** Finds where the replies on one connection of HTTP/1.1 end. It skips their bodies. */
+/** Finds the response boundaries on one HTTP/1.1 connection, skipping the bodies. */
 final class Http1Replies {
 
   private enum Part {
@@ -23,17 +23,17 @@ final class Http1Replies {
   private boolean closing;
   private int status;
 
-  /** Returns the status of the last reply. */
+  /** Returns the status of the last response. */
   int status() {
     return status;
   }
 
-  /** Returns whether the server closes the connection after the last reply. */
+  /** Returns whether the last response had {@code Connection: close}. */
   boolean closing() {
     return closing;
   }
 
-  /** Consumes bytes up to the end of a reply, and returns whether that was reached. */
+  /** Consumes bytes up to the end of a response, and returns whether the response is complete. */
   boolean read(ByteBuffer bytes) throws IOException {
     while (bytes.hasRemaining()) {
       if (part == Part.BODY || part == Part.CHUNK ? skip(bytes) : readLine(bytes)) {

@@ -8,15 +8,21 @@ import java.util.List;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
-/** Verifies a host name with an underscore, which the JDK refuses to compare with a certificate. */
+/**
+ * Verifies host names that contain an underscore, which the JDK will not match against a
+ * certificate.
+ */
 final class IrregularName {
 
-  /** The kind of an alternative name in {@link X509Certificate#getSubjectAlternativeNames}. */
+  /** The dNSName type in {@link X509Certificate#getSubjectAlternativeNames}. */
   private static final Integer DNS_NAME = 2;
 
   private IrregularName() {}
 
-  /** Leaves such a name to {@link #matches}. The JDK still verifies the chain. */
+  /**
+   * Disables the JDK's host name check for such a name, leaving it to {@link #matches}. The JDK
+   * still verifies the chain.
+   */
   static SslHandler prepare(SslHandler tls, String host) {
     if (isIrregular(host)) {
       SSLParameters parameters = tls.engine().getSSLParameters();
@@ -26,10 +32,10 @@ final class IrregularName {
     return tls;
   }
 
-  /** Whether the certificate of a finished handshake is for the host. */
+  /** Whether the certificate from a completed handshake is valid for the host. */
   static boolean matches(SslHandler tls, String host) {
     if (!isIrregular(host)) {
-      return true; // the JDK has compared it
+      return true; // already verified by the JDK
     }
     String wildcard = host.contains(".") ? "*" + host.substring(host.indexOf('.')) : host;
     try {

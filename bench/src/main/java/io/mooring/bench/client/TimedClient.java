@@ -25,7 +25,7 @@ public final class TimedClient implements AutoCloseable {
   private volatile long sentNs;
   private long receivedNs;
 
-  /** A message, or else the end of a stream with its error, if any. */
+  /** Either a message or the end of a stream, with its error if it failed. */
   private record Arrival(@Nullable ByteString message, @Nullable String error, long atNs) {}
 
   /** Opens one connection. */
@@ -34,7 +34,7 @@ public final class TimedClient implements AutoCloseable {
     connection = Waits.await(connector.connect(loop, server), TIMEOUT_SECONDS);
   }
 
-  /** Returns the time from the last request to the response that was read last. */
+  /** Returns the time from the last request to the most recently read response. */
   public long latencyNs() {
     return receivedNs - sentNs;
   }
@@ -45,7 +45,7 @@ public final class TimedClient implements AutoCloseable {
   }
 
   /**
-   * Makes a call and waits for its end.
+   * Makes a call and waits for it to complete.
    *
    * @return the last response
    * @throws IOException if the call fails

@@ -15,9 +15,9 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures how fast an engine removes compacted history: from the commit that raises the compact
- * revision to the newest revision, until the engine reports that everything below it is physically
- * removed.
+ * Measures how fast an engine removes compacted history, from the commit that raises the compact
+ * revision to the latest revision until the engine reports that it has reclaimed everything below
+ * it.
  */
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -49,7 +49,7 @@ public class CompactionBench extends EngineFixture {
     engine().sync();
   }
 
-  /** Microseconds per removed change. */
+  /** Measures microseconds per removed change. */
   @Benchmark
   @OperationsPerInvocation(RECORDS)
   public void compact() {

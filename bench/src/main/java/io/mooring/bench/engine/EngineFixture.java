@@ -30,12 +30,12 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Threads;
 
 /**
- * An engine in its own directory, written in the same way as by the apply thread: each put first
- * reads the newest version of the key, uses its own main revision, and counts as one log entry.
+ * An engine in a temporary directory, written to as the apply thread would: each put first reads
+ * the key's latest version, gets its own main revision, and counts as one Raft log entry.
  *
- * <p>Keys have 20 bytes, payloads {@value #PAYLOAD_BYTES}: a value of 256 bytes plus the encoded
- * record around it. Payloads are random, so that no engine can compress them. The JVM has the
- * options that {@code ./mooring} gives a server.
+ * <p>Keys have 20 bytes. Payloads have {@value #PAYLOAD_BYTES}, which represents a 256-byte value
+ * plus its encoded record, and are random so that no engine can compress them. The JVM uses the
+ * same garbage collector and module options that {@code ./mooring} gives a server.
  */
 @State(Scope.Benchmark)
 @Threads(1)
@@ -85,12 +85,11 @@ public abstract class EngineFixture {
     return store;
   }
 
-  /** A random number below a bound. */
   int nextInt(int bound) {
     return random.nextInt(bound);
   }
 
-  /** The key with a number. Higher numbers have higher keys. */
+  /** Returns the key with the given number. Keys sort in numeric order. */
   static byte[] key(int number) {
     byte[] key = Arrays.copyOf(KEY_PREFIX, KEY_BYTES);
     int rest = number;
@@ -109,7 +108,7 @@ public abstract class EngineFixture {
     }
   }
 
-  /** Commits one batch that puts random keys. */
+  /** Commits one batch of puts to random keys. */
   void putRandom(int puts, int keys) {
     commit(puts, i -> random.nextInt(keys));
   }
@@ -138,7 +137,7 @@ public abstract class EngineFixture {
     }
   }
 
-  /** Raises the compact revision with its own commit. */
+  /** Raises the compact revision in a separate commit. */
   void compact(long revision) {
     EngineState state = store.state();
     store.begin().commit(state.appliedIndex() + 1, 1, state.revision(), revision);

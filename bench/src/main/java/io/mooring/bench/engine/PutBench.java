@@ -14,9 +14,9 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Sustained random puts. One iteration writes much more than the backlog of an engine may hold, and
- * a commit waits while the backlog is full. So the result includes the speed of the background
- * writer. The longest commit (p1.00 of {@link #commit}) includes such waits.
+ * Measures sustained random puts. One iteration writes far more than an engine's write backlog can
+ * hold, and commits block while the backlog is full, so the result includes the speed of the
+ * background writer. The longest commit (p1.00 of {@link #commit}) includes those waits.
  */
 @Warmup(iterations = 2, time = 10)
 @Measurement(iterations = 3, time = 20)
@@ -37,7 +37,7 @@ public class PutBench extends EngineFixture {
     engine().sync();
   }
 
-  /** Puts per second. */
+  /** Measures puts per second. */
   @Benchmark
   @BenchmarkMode(Mode.Throughput)
   @OutputTimeUnit(TimeUnit.SECONDS)
@@ -46,10 +46,7 @@ public class PutBench extends EngineFixture {
     putRandom(PUTS_PER_COMMIT, keys);
   }
 
-  /**
-   * Duration of one batch of 100 puts with its commit. The highest percentiles are the interesting
-   * ones.
-   */
+  /** Measures one batch of 100 puts and its commit. The highest percentiles matter most. */
   @Benchmark
   @BenchmarkMode(Mode.SampleTime)
   @OutputTimeUnit(TimeUnit.MILLISECONDS)

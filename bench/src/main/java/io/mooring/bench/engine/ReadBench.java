@@ -21,8 +21,9 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Reads as a reader thread does them: each opens its own snapshot and copies the payloads. The
- * store was written in random order and synced. No writes run during the measurement.
+ * Measures reads as a reader thread performs them: each opens its own snapshot and copies the
+ * payloads. The store is written in random order and synced beforehand, and no writes run during
+ * the measurement.
  */
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -66,13 +67,13 @@ public class ReadBench extends EngineFixture {
     while (engine().maintain()) {}
   }
 
-  /** The newest versions of 1,000 keys, starting at a random key. */
+  /** Lists the latest versions of 1,000 keys, starting at a random key. */
   @Benchmark
   public int list() {
     return list(Long.MAX_VALUE);
   }
 
-  /** The same list at a revision in the middle of the history. */
+  /** Like {@link #list()}, but at a revision in the middle of the history. */
   @Benchmark
   public int oldList() {
     return list(middleRevision);
@@ -93,7 +94,7 @@ public class ReadBench extends EngineFixture {
     return bytes;
   }
 
-  /** One key, read through a snapshot. */
+  /** Reads one key through a snapshot. */
   @Benchmark
   public @Nullable Version get() {
     try (Snapshot snapshot = engine().snapshot()) {
@@ -101,14 +102,14 @@ public class ReadBench extends EngineFixture {
     }
   }
 
-  /** One key, read from the heap if the engine has it there. */
+  /** Reads one key from the heap, if the engine has it there. */
   @Benchmark
   public Peek peek() {
     long revision = engine().state().revision();
     return engine().peek(key(nextInt(keys)), revision);
   }
 
-  /** One key at a revision in the middle of the history. */
+  /** Reads one key at a revision in the middle of the history. */
   @Benchmark
   public @Nullable Version oldGet() {
     try (Snapshot snapshot = engine().snapshot()) {
@@ -116,7 +117,7 @@ public class ReadBench extends EngineFixture {
     }
   }
 
-  /** Changes since a revision; the result is the time for each change. */
+  /** Reads the changes since a revision. The result is the time per change. */
   @Benchmark
   @OperationsPerInvocation(LISTED)
   public int changes() {

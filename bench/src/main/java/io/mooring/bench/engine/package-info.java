@@ -1,5 +1,6 @@
 /**
- * JMH benchmarks of single operations of the storage engines, through the storage SPI.
+ * JMH microbenchmarks of individual storage engine operations, run through the storage SPI. Start
+ * with {@link EngineFixture}.
  *
  * <p>Internal: not a supported API.
  */

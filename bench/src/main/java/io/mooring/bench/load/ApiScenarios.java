@@ -71,7 +71,7 @@ import java.util.function.Function;
 
 /**
  * The operations that {@code mooring bench operations} times. Each scenario can be repeated any
- * number of times, and the store does not grow with the repetitions except in its history.
+ * number of times, and adds only history to the store.
  */
 public final class ApiScenarios {
 
@@ -93,7 +93,7 @@ public final class ApiScenarios {
    * @param hasTail whether its p99 is reported too
    */
   public record Scenario(String name, boolean writes, boolean hasTail, Script script) {
-    /** Returns its running time relative to the others. A p99 needs more samples. */
+    /** Returns the scenario's running time relative to the others. A p99 needs more samples. */
     public int weight() {
       return hasTail ? 4 : 1;
     }
@@ -218,7 +218,7 @@ public final class ApiScenarios {
     expect("keys", keys(s), received);
   }
 
-  /** Selects the keys of the first transaction after the old revision. */
+  /** Filters for the keys written by the first transaction after the old revision. */
   private static void filter(ApiSession s) throws IOException {
     long revision = s.store.oldRevision() + 1;
     RangeRequest.Builder request =
@@ -409,7 +409,9 @@ public final class ApiScenarios {
     s.record("");
   }
 
-  /** Counts the occurrences of a field without decoding them, which would take the server's CPU. */
+  /**
+   * Counts the occurrences of a field without decoding them, which would take CPU from the server.
+   */
   private static int count(ByteString message, int field) throws IOException {
     CodedInputStream in = message.newCodedInput();
     int count = 0;

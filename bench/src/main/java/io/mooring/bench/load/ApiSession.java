@@ -23,7 +23,9 @@ import java.util.SplittableRandom;
 import java.util.function.IntFunction;
 import org.HdrHistogram.Histogram;
 
-/** The client, test data and latency samples that {@link ApiScenarios} work with. One thread. */
+/**
+ * The client, test data and latency samples that {@link ApiScenarios} work with. Not thread-safe.
+ */
 public final class ApiSession implements AutoCloseable {
 
   static final int TXN_OPERATIONS = 100;
@@ -33,14 +35,16 @@ public final class ApiSession implements AutoCloseable {
 
   private static final long TTL_SECONDS = 86_400;
 
-  /** A prime above any number of keys, so that its multiples visit each key once. */
+  /**
+   * A prime larger than any key count, so that its multiples modulo that count visit each key once.
+   */
   private static final long SCATTER = 2_654_435_761L;
 
   /**
-   * What {@link #load} has written.
+   * The data that {@link #load} wrote.
    *
-   * @param oldRevision the last revision before the keys with even numbers were overwritten
-   * @param lease has {@link #LEASE_KEYS} keys
+   * @param oldRevision the last revision before the even-numbered keys were overwritten
+   * @param lease a lease with {@link #LEASE_KEYS} keys attached
    */
   public record Store(GeneratedData data, long oldRevision, long lease) {
     int overwritten() {
@@ -103,7 +107,7 @@ public final class ApiSession implements AutoCloseable {
     return LeaseGrantResponse.parseFrom(client.call(path("Lease/LeaseGrant"), request)).getID();
   }
 
-  /** Removes all history, and waits until that is done. */
+  /** Compacts all history, and waits until it is physically removed. */
   public void compact() throws IOException {
     ByteString response = call("KV/Put", put(key("compacted/", 0), ByteString.EMPTY));
     long revision = PutResponse.parseFrom(response).getHeader().getRevision();
@@ -152,14 +156,14 @@ public final class ApiSession implements AutoCloseable {
     samplesNs.clear();
   }
 
-  /** Returns a percentile of each step's latency, by the suffix of the step's title. */
+  /** Returns a latency percentile for each step, keyed by the suffix of the step's title. */
   public Map<String, Double> percentilesUs(double percentile) {
     Map<String, Double> all = new LinkedHashMap<>();
     samplesNs.forEach((step, ns) -> all.put(step, ns.getValueAtPercentile(percentile) / 1e3));
     return all;
   }
 
-  /** Returns the number of the first key of a random range of this length. */
+  /** Returns the index of the first key in a random range of {@code length} keys. */
   int randomStart(int length) {
     return random.nextInt(store.data().count() - length + 1);
   }
@@ -173,7 +177,7 @@ public final class ApiSession implements AutoCloseable {
     return PutRequest.newBuilder().setKey(key).setValue(value);
   }
 
-  /** Returns the key of the test data with this number. */
+  /** Returns the test data's key at this index. */
   static ByteString key(int index) {
     ByteBuf key = Unpooled.buffer(GeneratedData.KEY_BYTES);
     GeneratedData.writeNumberedKey(key, index);

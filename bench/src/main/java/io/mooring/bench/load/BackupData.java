@@ -24,23 +24,28 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
 /**
- * The keys and values of a backup. A put writes the value that its key has there, so every reply
- * can be compared with the backup.
+ * A data set read from a backup. Each put rewrites the key's value from the backup, so every
+ * response can be verified against it.
  *
- * <p>The keys get a prefix, which keeps their order. Without it a member would take the records of
- * a registry for its own and act on them, and the keys of a running server could be overwritten.
+ * <p>All keys get a prefix, which preserves their order. Without it, a member would act on a
+ * registry's records as if they were its own, and an external server's keys could be overwritten.
  *
- * <p>They are in a mapped temporary file, so the heap needs only 16 bytes for each.
+ * <p>The data is kept in a memory-mapped temporary file, so it needs only 16 bytes of heap per key.
  */
 public final class BackupData implements Dataset {
 
-  /** Sorts after the numbered keys that some operations put, so that no range includes those. */
+  /**
+   * Sorts after the numbered keys that some operations put, so that range reads never include them.
+   */
   private static final String PREFIX = KeySpace.PREFIX + "b/";
 
-  /** A mapping has the rows that begin within so many bytes. */
+  /**
+   * Distance between the starts of the mappings. They overlap, so a key or value is read from the
+   * mapping in which it starts.
+   */
   private static final int MAPPING_BYTES = 1 << 30;
 
-  /** Gives entries in the order of their keys. */
+  /** Supplies entries in key order. */
   @FunctionalInterface
   public interface Source {
     void forEach(Consumer<KeyValue> each) throws IOException;
@@ -48,7 +53,10 @@ public final class BackupData implements Dataset {
 
   private final List<ByteBuffer> mappings = new ArrayList<>();
 
-  /** Where each key and value begins, and where the file ends. A last key ends the range of all. */
+  /**
+   * The file offset of each key and value, followed by the end of the file. An extra final key
+   * serves as the range end for all keys.
+   */
   private final long[] offsets;
 
   private long fileBytes;
@@ -56,7 +64,7 @@ public final class BackupData implements Dataset {
   private int largestBytes;
 
   /**
-   * Copies the entries of a backup into a directory.
+   * Copies the entries of a backup to a temporary file in {@code directory}.
    *
    * @throws UncheckedIOException if the copy cannot be written
    */
@@ -127,7 +135,10 @@ public final class BackupData implements Dataset {
         count(), totalBytes / count());
   }
 
-  /** Further lines come from a server's log, which may quote keys and values in any encoding. */
+  /**
+   * Cuts the message at the first key or line break. Later lines come from a server log, which may
+   * quote keys and values in any encoding.
+   */
   @Override
   public String conceal(String message) {
     String first = message.lines().findFirst().orElse("");

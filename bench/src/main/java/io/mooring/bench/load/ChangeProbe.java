@@ -23,18 +23,18 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
 /**
- * Moves one instance after another to a new address, and measures the time from sending the put
- * until DNS answers with that address, and until the catalogue's stream of changes has it.
+ * Moves one instance at a time to a new address, and measures the time from sending the put until
+ * DNS returns that address, and until the catalog's watch stream delivers it.
  */
 public final class ChangeProbe implements AutoCloseable {
 
-  /** The rate of changes, unless one takes longer to arrive. */
+  /** The rate of changes, which drops if a change takes longer than its interval to propagate. */
   public static final int PER_SECOND = 100;
 
   private static final double POLL_MS = 0.1;
   private static final int PATIENCE_SECONDS = 30;
 
-  /** Times in microseconds. */
+  /** Propagation times, in microseconds. */
   public record Latencies(Histogram dns, Histogram stream) {}
 
   private record Line(String text, long arrivalNs) {}
@@ -48,7 +48,7 @@ public final class ChangeProbe implements AutoCloseable {
   private final SplittableRandom random = new SplittableRandom(1);
   private int changes;
 
-  /** Connects, and waits until the stream has begun. */
+  /** Connects, and waits until the watch stream has started. */
   public ChangeProbe(Connector connector, Endpoint server, Instances instances, DnsLoad dns)
       throws IOException {
     this.instances = instances;
@@ -56,7 +56,7 @@ public final class ChangeProbe implements AutoCloseable {
     this.loop = connector.nextLoop();
     this.link = new Link(connector, loop, List.of(server), 0);
     stream.connect(new InetSocketAddress(server.host(), server.port()));
-    // With HTTP/1.0 the body is not cut into chunks.
+    // HTTP/1.0 avoids chunked encoding.
     String request = "GET /catalogue/v1/watch HTTP/1.0\r\nHost: " + server.host() + "\r\n\r\n";
     stream.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
     Thread reader = Threads.daemon("catalogue-watch", this::readLines);
@@ -72,11 +72,11 @@ public final class ChangeProbe implements AutoCloseable {
         lines.add(new Line(text, System.nanoTime()));
       }
     } catch (IOException closed) {
-      // Whoever waits for a line reports that it does not come.
+      // awaitLine times out and reports the missing line.
     }
   }
 
-  /** Makes the changes of some seconds. */
+  /** Makes {@link #PER_SECOND} changes for each of {@code seconds}, and returns their latencies. */
   public Latencies run(double seconds) throws IOException {
     Latencies latencies = new Latencies(new Histogram(3), new Histogram(3));
     for (int i = 0; i < seconds * PER_SECOND; i++) {
@@ -99,7 +99,7 @@ public final class ChangeProbe implements AutoCloseable {
     return latencies;
   }
 
-  /** Returns when the next line with a text has arrived. */
+  /** Waits for the next line that contains {@code text}, and returns its arrival time. */
   private long awaitLine(String text) throws IOException {
     long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
     try {

@@ -20,8 +20,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Instances with an HTTP check each, and the servers of this process that answer those. Most share
- * one server. A mortal one has a server and a service of its own, so that it can die alone.
+ * Instances with one HTTP health check each, and the in-process servers that respond to those
+ * checks. Healthy instances share one server. An instance that is to fail has its own server and
+ * service, so that it can fail independently.
  */
 public final class CheckedInstances implements AutoCloseable {
 
@@ -39,7 +40,7 @@ public final class CheckedInstances implements AutoCloseable {
   private final InetSocketAddress dns;
   private int mortals;
 
-  /** Registers at one member, and looks names up at a DNS server. */
+  /** Instances will register through {@code member}, and be looked up through {@code dns}. */
   public CheckedInstances(Endpoint member, InetSocketAddress dns) {
     this.member = member;
     this.dns = dns;
@@ -79,15 +80,15 @@ public final class CheckedInstances implements AutoCloseable {
   }
 
   /**
-   * Lets instances die at the worst moment, right after a probe, and returns the longest time until
-   * one has left DNS, in microseconds.
+   * Registers instances that fail at the worst time, right after a probe. Returns the longest time
+   * that any of them took to disappear from DNS, in microseconds.
    */
   public long kill(int count) throws IOException {
     Map<String, Long> diedNs = new ConcurrentHashMap<>();
     for (int i = 0; i < count; i++) {
       String service = "mortal-" + mortals++;
       HttpServer server = calls.newServer();
-      AtomicInteger left = new AtomicInteger(2); // the first probe is ahead of the schedule
+      AtomicInteger left = new AtomicInteger(2); // the first probe comes ahead of schedule
       server.requestHandler(
           request ->
               request

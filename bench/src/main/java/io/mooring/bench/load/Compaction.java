@@ -13,9 +13,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Compacts a target under load, and keeps the history of one period, as periodic auto-compaction
- * does. A server's own timer would also run while other targets have their turns, and would put a
- * compaction into one measurement and none into the next.
+ * Compacts a target under load, keeping one period of history as periodic auto-compaction does. The
+ * server's own timer is unsuitable: it would keep running during other targets' turns, so one
+ * measurement would include a compaction and the next would not.
  */
 public final class Compaction {
   private final Connector admin;
@@ -23,17 +23,23 @@ public final class Compaction {
   private final Set<String> problems = ConcurrentHashMap.newKeySet();
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
 
-  // Of the one compaction that is running.
+  // Accessed only by the running compaction; there is at most one at a time.
   private long periodRevision;
   private long compactedRevision;
 
-  /** Creates the compaction of one store, with a period of about so many seconds; 0 for none. */
+  /**
+   * Creates a compactor for one store. {@code wantedSeconds} is the approximate period, or 0 to
+   * disable compaction.
+   */
   public Compaction(Connector admin, double wantedSeconds) {
     this.admin = admin;
     this.wantedSeconds = wantedSeconds;
   }
 
-  /** Divides a phase into whole periods, and returns a watcher that compacts as each begins. */
+  /**
+   * Divides a phase into a whole number of periods, and wraps its progress listener to compact at
+   * the start of each.
+   */
   public Load.Progress during(double seconds, List<Endpoint> members, Load.Progress watcher) {
     long periods = wantedSeconds == 0 ? 0 : Math.max(1, Math.round(seconds / wantedSeconds));
     AtomicLong begun = new AtomicLong();
@@ -47,11 +53,14 @@ public final class Compaction {
     };
   }
 
-  /** Removes all history now, and waits until it is gone. Does nothing if compaction is off. */
+  /**
+   * Compacts all history, and waits until it is physically removed. Does nothing if compaction is
+   * off.
+   */
   public void compactAll(Endpoint member) {
     if (wantedSeconds > 0) {
       running.join();
-      compact(member, Double.POSITIVE_INFINITY); // notes the revision, to which the next one goes
+      compact(member, Double.POSITIVE_INFINITY); // records the revision for the next call
       compact(member, Double.POSITIVE_INFINITY);
     }
   }
@@ -75,7 +84,7 @@ public final class Compaction {
     }
   }
 
-  /** Waits for a running compaction, and returns what went wrong since the last call. */
+  /** Waits for any running compaction, and returns the problems recorded since the last call. */
   public List<String> takeProblems() {
     running.join();
     List<String> taken = List.copyOf(problems);

@@ -3,44 +3,44 @@ package io.mooring.bench.load;
 import io.netty.buffer.ByteBuf;
 
 /**
- * The keys and values that a store holds during a benchmark. Keys are numbered from 0 in the order
- * of the store, and all begin with {@code bench/}. Immutable.
+ * The keys and values that a store holds during a benchmark. Keys are indexed from 0 in sort order,
+ * and all start with {@code bench/}. Immutable.
  */
 public sealed interface Dataset permits GeneratedData, BackupData {
 
   /** Returns the number of keys. */
   int count();
 
-  /** Returns the size of all keys and values together. */
+  /** Returns the total size of all keys and values. */
   long totalBytes();
 
-  /** Returns the size of the largest key with its value. */
+  /** Returns the size of the largest key-value pair. */
   int largestBytes();
 
-  /** Describes the data for a report, without showing any of it. */
+  /** Describes the data for a report, without revealing any of it. */
   String describe();
 
-  /** Returns a message of a server without what it may quote of confidential data. */
+  /** Redacts any confidential data that a server's message may quote. */
   default String conceal(String message) {
     return message;
   }
 
-  /** Returns the size of a key. The index {@link #count} is the end of the range of all keys. */
+  /** Returns the size of a key. The key at index {@link #count} is the range end for all keys. */
   int keyBytes(int index);
 
-  /** Writes the {@link #keyBytes} of a key. */
+  /** Writes a key, which takes {@link #keyBytes} bytes. */
   void writeKey(ByteBuf out, int index);
 
-  /** Returns the size of every value of a key. */
+  /** Returns the size of a key's value, which is the same for all of its versions. */
   int valueBytes(int index);
 
-  /** Writes a value of a key; the random number chooses among its values. */
+  /** Writes a value for a key. {@code random} selects one of its possible values. */
   void writeValue(ByteBuf out, int index, long random);
 
   /**
-   * Whether a key and its value, both at known places of a reply, belong together.
+   * Whether a key and value, at the given offsets in a response, belong together.
    *
-   * @param index of the key that the reply should have there
+   * @param index the index of the key that is expected there
    */
   boolean isRight(int index, byte[] reply, int keyAt, int keyBytes, int valueAt, int valueBytes);
 }

@@ -9,8 +9,8 @@ import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 
 /**
- * Timed writes and lists for one server in the protocol of Eureka or Consul, with one request at a
- * time on each of 64 connections. For one thread.
+ * Sends timed writes and lists to one server through the Eureka or Consul API, on 64 connections
+ * with one request in flight each. Not thread-safe.
  */
 public final class DialectWrites implements AutoCloseable {
 
@@ -30,7 +30,7 @@ public final class DialectWrites implements AutoCloseable {
     this.connections = new Http1Connections(port);
   }
 
-  /** Encodes the registrations of instances with consecutive numbers. */
+  /** Encodes registrations for consecutively numbered instances. */
   public List<byte[]> registrations(OtherRegistry protocol, int first, int count) {
     return encode(first, count, number -> protocol.register(port, number, TTL_SECONDS));
   }
@@ -40,7 +40,7 @@ public final class DialectWrites implements AutoCloseable {
     return encode(first, count, number -> protocol.deregister(port, number));
   }
 
-  /** Encodes the heartbeats of {@link #registrations}. */
+  /** Encodes heartbeats for the instances of {@link #registrations}. */
   public List<byte[]> heartbeats(OtherRegistry protocol, int first, int count) {
     return encode(first, count, number -> protocol.heartbeat(port, number));
   }
@@ -52,7 +52,7 @@ public final class DialectWrites implements AutoCloseable {
         .toList();
   }
 
-  /** Sends some requests, and returns the seconds until the last reply. */
+  /** Sends the requests, and returns the seconds until the last response. */
   public double send(List<byte[]> requests) throws IOException {
     long startNs = System.nanoTime();
     for (byte[] request : requests) {
@@ -62,7 +62,10 @@ public final class DialectWrites implements AutoCloseable {
     return secondsSince(startNs);
   }
 
-  /** Sends some batches in turn, each after the last reply to the one before, in whole rounds. */
+  /**
+   * Cycles through the batches, waiting for all responses to each before sending the next. Stops
+   * only at the end of a cycle.
+   */
   public void repeat(List<List<byte[]>> batches, Load.Progress until) throws IOException {
     long startNs = System.nanoTime();
     long count = 0;
@@ -79,7 +82,8 @@ public final class DialectWrites implements AutoCloseable {
   }
 
   /**
-   * Puts values into Consul's KV. Each one is new, since a put of the stored value writes nothing.
+   * Puts values into Consul's KV store. Each value is different, because putting the stored value
+   * again writes nothing.
    *
    * @return the number of puts
    */
@@ -92,7 +96,7 @@ public final class DialectWrites implements AutoCloseable {
     return Http1Connections.request("PUT", "/v1/kv/bench/" + putCount++ % KEYS, value);
   }
 
-  /** Sends so many calls in turn, again and again, and returns the replies a second. */
+  /** Cycles through {@code count} requests until stopped, and returns the responses per second. */
   public double rate(int count, IntFunction<Call> call, Load.Progress until) throws IOException {
     List<byte[]> requests = encode(0, count, call);
     long startNs = System.nanoTime();

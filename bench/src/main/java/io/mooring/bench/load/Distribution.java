@@ -2,23 +2,25 @@ package io.mooring.bench.load;
 
 import java.util.function.LongToIntFunction;
 
-/** How often each key is chosen. */
+/** The probability distribution with which keys are chosen. */
 public enum Distribution {
   /** All keys are equally likely. */
   UNIFORM,
-  /** A few keys get most requests, by Zipf's law. They are scattered over the store. */
+  /**
+   * A few hot keys get most requests, following Zipf's law. They are scattered across the store.
+   */
   ZIPFIAN;
 
-  /** The key of rank r is chosen in proportion to 1 / r^SKEW. The value is that of YCSB. */
+  /** The key of rank r is chosen in proportion to 1 / r^SKEW. YCSB uses the same value. */
   private static final double SKEW = 0.99;
 
-  /** A prime above every bound, so that multiplying by it permutes the numbers below the bound. */
+  /** A prime larger than any bound, so that multiplying by it modulo the bound is a permutation. */
   private static final long SCATTER = 2_654_435_761L;
 
-  /** Only the upper 31 bits of a random number choose the key; the lower ones, the operation. */
+  /** The upper 31 bits of a random number choose the key; the lower bits choose the operation. */
   private static final int UNUSED_BITS = 33;
 
-  /** Returns a function from random numbers to the numbers from 0 to below the bound. */
+  /** Returns a function that maps a random number to an index from 0 to {@code bound - 1}. */
   LongToIntFunction chooser(int bound) {
     return switch (this) {
       case UNIFORM -> random -> (int) ((random >>> UNUSED_BITS) % bound);
@@ -27,8 +29,8 @@ public enum Distribution {
   }
 
   /**
-   * Inverts the integral of the density, in which rank r has the interval from r − ½ to r + ½. That
-   * needs no table, and gives the first rank a tenth more than its share.
+   * Samples by inverting the integral of the continuous density, in which rank r covers r − ½ to r
+   * + ½. This needs no table, but gives the first rank a tenth more than its exact share.
    */
   private static LongToIntFunction zipfian(int bound) {
     double exponent = 1 - SKEW;

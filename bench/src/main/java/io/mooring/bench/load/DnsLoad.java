@@ -12,27 +12,30 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Asks one member's DNS server for the services of some {@link Instances}, over UDP. */
+/** Queries one member's DNS server over UDP for the services of a set of {@link Instances}. */
 public final class DnsLoad implements AutoCloseable {
 
-  /** The size of a datagram that holds all SRV records of a service, and their addresses. */
+  /** A datagram size that fits all SRV records of a service, and their addresses. */
   public static final int UDP_BYTES = 8_192;
 
-  /** Queries that wait for their answers at once. */
+  /** Number of queries in flight. */
   public static final int WINDOW = 32;
 
   private static final int TIMEOUT_MS = 1_000;
 
-  /** A server pays for waking a client on its own machine, and not for one across a network. */
+  /**
+   * How long to busy-poll before blocking. Waking a local client would cost the server CPU time
+   * that a remote client would not.
+   */
   private static final long SPIN_NS = 500_000;
 
   private static final int HEADER_BYTES = 12;
   private static final int ADDRESS_RECORD_BYTES = 16;
 
-  /** A response that is authoritative, not truncated and without an error. */
+  /** Header flags of an authoritative response that is not truncated and has no error. */
   private static final short GOOD_FLAGS = (short) 0x8400;
 
-  /** The records that a query asks for. */
+  /** The record type of a query. */
   public enum Type {
     A(1),
     SRV(33);
@@ -47,8 +50,8 @@ public final class DnsLoad implements AutoCloseable {
   /**
    * The result of a phase.
    *
-   * @param perSecond answers with all instances of their service
-   * @param failed queries with another answer, or none
+   * @param perSecond the rate of responses that listed all instances of their service
+   * @param failed the number of queries that got any other response, or none
    */
   public record Outcome(double perSecond, long failed) {}
 
@@ -59,7 +62,7 @@ public final class DnsLoad implements AutoCloseable {
   private final ByteBuffer response = ByteBuffer.allocateDirect(UDP_BYTES);
   private final SplittableRandom random = new SplittableRandom(1);
 
-  /** The service that each id of a query has last asked for. */
+  /** The service most recently queried with each query ID. */
   private final int[] asked = new int[1 << 16];
 
   private char nextId;
@@ -71,7 +74,10 @@ public final class DnsLoad implements AutoCloseable {
     channel.configureBlocking(false).register(selector, SelectionKey.OP_READ);
   }
 
-  /** Returns the flags with which a member answers all queries at an address, and each whole. */
+  /**
+   * Returns the flags that make a member serve DNS at an address, without rate limiting or
+   * truncation.
+   */
   public static List<String> serverFlags(InetSocketAddress address) {
     return List.of(
         "--listen-dns=" + address.getAddress().getHostAddress() + ":" + address.getPort(),
@@ -79,7 +85,7 @@ public final class DnsLoad implements AutoCloseable {
         "--dns-max-udp-bytes=" + UDP_BYTES);
   }
 
-  /** Waits until each service is answered whole, with records of both types. */
+  /** Waits until both A and SRV queries return all instances of every service. */
   public void awaitAll(int seconds) throws IOException {
     for (int i = 0; i < instances.services(); i++) {
       int service = i;
@@ -88,13 +94,13 @@ public final class DnsLoad implements AutoCloseable {
     }
   }
 
-  /** Asks once, and returns whether the answer is whole. */
+  /** Sends one query, and returns whether the response lists all instances. */
   private boolean ask(int service, Type type) throws IOException {
     send(service, type);
     return receive() && isWhole();
   }
 
-  /** Asks once for any service, and returns whether the answer is that it has no address. */
+  /** Queries a service by name, and returns whether the server responded with no addresses. */
   boolean lacks(String service) throws IOException {
     char id = nextId;
     send(service, Type.A);
@@ -106,7 +112,7 @@ public final class DnsLoad implements AutoCloseable {
     return false;
   }
 
-  /** Asks for random services as fast as the server answers. */
+  /** Queries random services as fast as the server responds. */
   public Outcome run(Type type, double seconds) throws IOException {
     long startNs = System.nanoTime();
     long endNs = startNs + (long) (seconds * 1e9);
@@ -127,7 +133,7 @@ public final class DnsLoad implements AutoCloseable {
     return new Outcome(whole * 1e9 / (System.nanoTime() - startNs), sent - whole);
   }
 
-  /** Asks once, and returns whether the answer has an address. */
+  /** Sends one query, and returns whether the response is complete and contains the address. */
   boolean has(int service, int address) throws IOException {
     if (!ask(service, Type.A)) {
       return false;
@@ -136,7 +142,7 @@ public final class DnsLoad implements AutoCloseable {
     while (response.get(end) != 0) {
       end += 1 + response.get(end);
     }
-    end += 5; // the end of the name, the type and the class
+    end += 5; // the name's terminating zero, the type and the class
     for (int i = 0; i < response.getShort(6); i++) {
       end += ADDRESS_RECORD_BYTES;
       if (response.getInt(end - Integer.BYTES) == address) {
@@ -161,7 +167,7 @@ public final class DnsLoad implements AutoCloseable {
     channel.write(query.putInt(0).putShort((short) 0).flip());
   }
 
-  /** Returns false if nothing arrives in time. */
+  /** Reads one response. Returns false on timeout. */
   private boolean receive() throws IOException {
     long sleepAtNs = System.nanoTime() + SPIN_NS;
     while (channel.read(response.clear()) == 0) {

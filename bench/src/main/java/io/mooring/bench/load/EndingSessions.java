@@ -8,10 +8,10 @@ import io.vertx.core.http.HttpMethod;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
-/** Sessions of Consul that each hold a lock, are renewed together once, and then expire. */
+/** Consul sessions that each hold a lock, are renewed together once, and then expire. */
 public final class EndingSessions {
 
-  /** Consul's shortest TTL is 10 s, and it waits twice that. */
+  /** Consul's minimum TTL is 10 s, and it expires a session after twice the TTL. */
   private static final int LIFE_SECONDS = 20;
 
   private static final String SESSION = "{\"TTL\":\"10s\",\"LockDelay\":\"0s\"}";
@@ -29,7 +29,10 @@ public final class EndingSessions {
     this.ids = new String[count];
   }
 
-  /** Returns the nanoseconds from the end of the last session's time until no key is locked. */
+  /**
+   * Returns the nanoseconds from when the last session is due to expire until all locks are
+   * released.
+   */
   public long run() throws IOException {
     calls.forAll(DialectWrites.CONNECTIONS, ids.length, this::createAndLock);
     calls.forAll(

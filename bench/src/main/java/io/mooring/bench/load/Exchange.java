@@ -2,22 +2,22 @@ package io.mooring.bench.load;
 
 import org.jspecify.annotations.Nullable;
 
-/** One operation while it runs. Each simulated client has one, and uses it again and again. */
+/** The state of one operation in progress. Each simulated client reuses a single instance. */
 final class Exchange {
 
-  /** Chosen anew for each operation; keys and values follow from it. */
+  /** Drawn for each operation; determines its keys and values. */
   long random;
 
-  /** How many calls of this operation have ended; most operations consist of one. */
+  /** Number of calls that this operation has completed. Most operations make only one. */
   int step;
 
-  /** Number of right keys in the replies so far. */
+  /** Number of correct keys in the responses so far. */
   int found;
 
-  /** A number that one step keeps for the next, such as a revision. */
+  /** A value carried from one step to the next, such as a revision. */
   long memory;
 
-  /** A number that stays the same for this client, below the number of all clients. */
+  /** This client's index among all clients. */
   final int client;
 
   @Nullable String wrong;
@@ -34,7 +34,7 @@ final class Exchange {
     wrong = null;
   }
 
-  /** Returns a number from 0 to below the bound, which follows from the random number. */
+  /** Derives a number from 0 to {@code bound - 1} from {@link #random}. */
   int pick(int bound) {
     return (int) ((random >>> 33) % bound);
   }

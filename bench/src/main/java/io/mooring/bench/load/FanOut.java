@@ -16,21 +16,20 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A writer that changes keys of one prefix, and watchers that must all see every change.
+ * A writer that changes keys under one prefix, and watchers that must all receive every change.
  *
- * <p>Under full load, {@value #WINDOW} changes are under way, and the next one starts when all
- * watchers have one of them. With a single change at a time, no server could write or send several
- * together, as they do in real use. Without a bound, the writer would outrun the watchers: etcd
- * queues 128 responses for a stream, and serves a slower one from the history, which is another
- * thing to measure.
+ * <p>Under full load, {@value #WINDOW} changes are in flight, and a new one starts when one has
+ * reached all watchers. With only one change in flight, servers could not batch writes or events as
+ * they do in real use. Without a limit, the writer would outrun the watchers: etcd queues 128
+ * responses per stream and serves a slower stream from history, which would measure something else.
  *
- * <p>The state of the writer belongs to its event loop; the public methods may wait, and belong to
- * one thread.
+ * <p>The writer's state is confined to its event loop. The public methods may block, and must be
+ * called from a single thread.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // timers and callbacks, which nobody awaits
+@SuppressWarnings("FutureReturnValueIgnored") // fire-and-forget timers and callbacks
 public final class FanOut implements AutoCloseable {
 
-  /** Changes under way under full load. */
+  /** Number of changes in flight under full load. */
   public static final int WINDOW = 64;
 
   static final String PREFIX = "bench-watch/";
@@ -47,7 +46,7 @@ public final class FanOut implements AutoCloseable {
   private final KeySpace space;
   private final List<WatcherGroup> groups = new ArrayList<>();
 
-  /** All changes so far; the index is a change's number, with which its value begins. */
+  /** All changes so far, indexed by change number. Each change's value starts with that number. */
   private final List<Change> changes = new ArrayList<>();
 
   private @Nullable Phase phase;
@@ -55,13 +54,13 @@ public final class FanOut implements AutoCloseable {
   private boolean flushing;
 
   /**
-   * What one phase has measured.
+   * The results of one phase.
    *
-   * @param events how many events the watchers together received until its end
-   * @param first microseconds from the intended time of each change to the first watcher
-   * @param last the same to the last watcher
-   * @param missed events that a watcher had not received ten seconds after the end
-   * @param failure why a put failed, although it was repeated; empty if none did
+   * @param events the total number of events that the watchers received before the phase ended
+   * @param first microseconds from each change's scheduled time until the first watcher received it
+   * @param last the same for the last watcher
+   * @param missed events that were still undelivered ten seconds after the phase ended
+   * @param failure the most recent error of a put, which was then retried; empty if none has failed
    */
   public record Outcome(
       long events, Histogram first, Histogram last, long missed, String failure) {}
@@ -102,7 +101,7 @@ public final class FanOut implements AutoCloseable {
     this.space = space;
   }
 
-  /** Returns how many connections so many watchers share, ten each as long as these are few. */
+  /** Returns the number of connections for this many watchers: one per ten, up to a limit. */
   public static int connections(int watchers) {
     return Math.min(MOST_CONNECTIONS, (watchers - 1) / WATCHERS_PER_CONNECTION + 1);
   }
@@ -110,8 +109,8 @@ public final class FanOut implements AutoCloseable {
   /**
    * Connects the writer and the watchers, and waits until the server has accepted all watches.
    *
-   * @param space tells how many keys change, and gives their values
-   * @param loops how many event loops share the watchers
+   * @param space supplies the number of keys to change, and their values
+   * @param loops the number of event loops to spread the watchers across
    */
   public static FanOut open(
       Connector connector, List<Endpoint> endpoints, KeySpace space, int watchers, int loops)
@@ -144,12 +143,12 @@ public final class FanOut implements AutoCloseable {
   }
 
   /**
-   * Runs one phase, and waits until all watchers have all changes.
+   * Runs one phase, and waits for all watchers to receive all changes.
    *
-   * @param ratePerSecond changes a second, or 0 for full load
-   * @param seconds the longest duration
-   * @param watcher called about every 100 ms with the events so far; the phase ends early when it
-   *     returns true
+   * @param ratePerSecond changes per second, or 0 for full load
+   * @param seconds the maximum duration
+   * @param watcher called about every 100 ms with the event count; returning true ends the phase
+   *     early
    */
   public Outcome run(double ratePerSecond, double seconds, Load.Progress watcher)
       throws IOException {
@@ -201,7 +200,8 @@ public final class FanOut implements AutoCloseable {
     space.writeNumberedValue(put, number, number * 0x9E3779B97F4A7C15L);
     writing.callUntilDone("/etcdserverpb.KV/Put", put, () -> {});
     if (!flushing) {
-      // Behind all that this turn of the event loop has read, so that many puts cost one write.
+      // Flush after the event loop has processed this iteration's reads, so that many puts share
+      // one write.
       flushing = true;
       loop.execute(
           () -> {
@@ -217,7 +217,7 @@ public final class FanOut implements AutoCloseable {
       return;
     }
     if (number >= changes.size()) {
-      // A put that an earlier writer had given up.
+      // A late put that an earlier writer had abandoned.
       return;
     }
     Change change = changes.get(number);
@@ -237,7 +237,7 @@ public final class FanOut implements AutoCloseable {
 
   private void end(Phase now) {
     if (!now.ended) {
-      sendDue(now); // the event loop may be late for the last changes
+      sendDue(now); // the event loop may be late in sending the last changes
       now.ended = true;
       long events = events() - now.eventsBefore;
       awaitWatchers(now, events, System.nanoTime() + LONGEST_WAIT_NS);

@@ -7,19 +7,19 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * Keys and values that follow from a fixed seed.
+ * A data set generated from a fixed seed.
  *
- * <p>Keys are {@code bench/} and a number of ten digits, so that neighbours in number are
- * neighbours in the store. Every value begins with the digits of its key, by which a reply is
- * checked. The rest is cut from a pool, since making values would cost the load generator its time.
+ * <p>Each key is {@code bench/} followed by ten digits, so consecutive numbers are adjacent in the
+ * store. Each value starts with the digits of its key, which lets responses be verified. The rest
+ * is sliced from a precomputed pool, because generating values would slow down the load generator.
  */
 public final class GeneratedData implements Dataset {
 
-  /** What the values consist of. */
+  /** The kind of values. */
   public enum Values {
-    /** Bytes that no engine can compress. */
+    /** Incompressible bytes. */
     RANDOM(256),
-    /** The JSON of a registry's instances. */
+    /** JSON records of registry instances. */
     RECORDS(DIGITS + Records.BYTES);
 
     private final int usualBytes;
@@ -28,7 +28,7 @@ public final class GeneratedData implements Dataset {
       this.usualBytes = usualBytes;
     }
 
-    /** Returns the size of a value unless another is asked for. */
+    /** Returns the default value size. */
     public int usualBytes() {
       return usualBytes;
     }
@@ -39,7 +39,10 @@ public final class GeneratedData implements Dataset {
 
   private static final byte[] PREFIX = KeySpace.PREFIX.getBytes(StandardCharsets.US_ASCII);
 
-  /** Values in one block of a store must not overlap in the pool, or the block would compress. */
+  /**
+   * Large enough that the values in one storage block don't overlap in the pool, which would make
+   * the block compressible.
+   */
   private static final int POOL_BYTES = 2 << 20;
 
   private final int count;
@@ -47,7 +50,7 @@ public final class GeneratedData implements Dataset {
   private final Values values;
   private final byte[] pool;
 
-  /** A value starts at a multiple of this in the pool. */
+  /** Values start at pool offsets that are multiples of this. */
   private final int alignment;
 
   /**
@@ -102,7 +105,10 @@ public final class GeneratedData implements Dataset {
     writeNumberedKey(out, index);
   }
 
-  /** Writes the {@link #KEY_BYTES} of the key with any number. */
+  /**
+   * Writes the key with this number, which takes {@link #KEY_BYTES} bytes and need not be in the
+   * data set.
+   */
   static void writeNumberedKey(ByteBuf out, int number) {
     out.writeBytes(PREFIX);
     writeDigits(out, number);

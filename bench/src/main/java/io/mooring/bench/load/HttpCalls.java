@@ -19,23 +19,23 @@ import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
-/** Requests to one server over HTTP/1.1, from one event loop. */
+/** An HTTP/1.1 client for servers on loopback, which runs on one event loop. */
 public final class HttpCalls implements AutoCloseable {
 
   private static final int PATIENCE_SECONDS = 300;
   private static final int CALL_TIMEOUT_MS = 120_000;
 
   /**
-   * A reply.
+   * A response.
    *
-   * @param index the header {@code X-Consul-Index}; may be empty
+   * @param index the {@code X-Consul-Index} header; may be empty
    */
   public record Reply(int status, String index, Buffer body) {}
 
   /**
    * A request.
    *
-   * @param json its body; may be empty
+   * @param json the body; may be empty
    */
   public record Call(HttpMethod method, int port, String path, String json) {}
 
@@ -43,7 +43,7 @@ public final class HttpCalls implements AutoCloseable {
   private final Context context = vertx.getOrCreateContext();
   private final HttpClient http;
 
-  /** Opens at most so many connections to each port. */
+  /** Creates a client that opens at most {@code connections} connections to each port. */
   public HttpCalls(int connections) {
     // A broken connection fails its request; without a handler Vert.x would also log it.
     http =
@@ -54,7 +54,7 @@ public final class HttpCalls implements AutoCloseable {
             .build();
   }
 
-  /** Sends a request to a port on loopback. */
+  /** Sends a request to a loopback port. */
   public Future<Reply> send(Call call) {
     RequestOptions options =
         new RequestOptions()
@@ -74,7 +74,7 @@ public final class HttpCalls implements AutoCloseable {
     return response.body().map(body -> new Reply(response.statusCode(), index, body));
   }
 
-  /** Like {@link #send}, but fails unless the status is one of success. */
+  /** Like {@link #send}, but fails unless the status is 2xx. */
   public Future<Reply> expect(Call call) {
     return send(call)
         .compose(
@@ -97,23 +97,23 @@ public final class HttpCalls implements AutoCloseable {
     return await(start(work));
   }
 
-  /** Waits for a result. Not on the event loop. */
+  /** Blocks until a future completes. Must not be called on the event loop. */
   public static <T> T await(Future<T> future) throws IOException {
     return Waits.await(future.toCompletionStage().toCompletableFuture(), PATIENCE_SECONDS);
   }
 
-  /** Completes on the event loop after a time. */
+  /** Returns a future that completes on the event loop after a delay. */
   public Future<Void> delay(long ms) {
     return vertx.timer(ms);
   }
 
-  /** Takes numbered steps in {@link Lanes}. On the event loop. */
+  /** Runs numbered steps concurrently in {@link Lanes}. Must be called on the event loop. */
   public Future<Void> repeat(int lanes, IntPredicate more, IntFunction<Future<?>> step) {
     Lanes steps = new Lanes(more, number -> step.apply(number).toCompletionStage());
     return Future.fromCompletionStage(steps.start(lanes, Runnable::run), context);
   }
 
-  /** Takes a step for each number below a count, and waits for the last. */
+  /** Runs a step for each number below {@code count}, and waits for all of them. */
   public void forAll(int lanes, int count, IntFunction<Future<?>> step) throws IOException {
     run(() -> repeat(lanes, number -> number < count, step));
   }

@@ -7,10 +7,10 @@ import io.mooring.api.etcdserverpb.TxnRequest;
 import io.netty.util.NetUtil;
 
 /**
- * Instances as the Java client registers them, in services of the same size. Instance i belongs to
- * the service {@code i % services()}.
+ * Instances as the Java client registers them, spread evenly across services. Instance {@code i}
+ * belongs to service {@code i % services()}.
  *
- * @param count of all services together
+ * @param count the total number of instances
  */
 public record Instances(int count) {
 
@@ -31,7 +31,7 @@ public record Instances(int count) {
     return (count - 1 - service) / services() + 1;
   }
 
-  /** Returns an IPv4 address that differs for each number. */
+  /** Returns a distinct IPv4 address for each number. */
   static int address(int number) {
     return FIRST_ADDRESS + number;
   }
@@ -52,7 +52,7 @@ public record Instances(int count) {
         .build();
   }
 
-  /** Returns the number of transactions that register all instances. */
+  /** Returns the number of transactions needed to register all instances. */
   int txnCount() {
     return (count - 1) / PER_TXN + 1;
   }

@@ -9,10 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the operations of a benchmark work on.
+ * The keys and leases that a benchmark's operations use.
  *
  * @param data the keys and values that are loaded before the measurement
- * @param leases how many leases are granted before the measurement
+ * @param leases the number of leases that are granted before the measurement
  * @param distribution how operations choose among the keys
  * @param leased whether puts attach each key to one of the leases
  */
@@ -20,10 +20,10 @@ public record KeySpace(Dataset data, int leases, Distribution distribution, bool
 
   static final String PREFIX = "bench/";
 
-  /** A server may refuse a larger delete, or let its other clients wait for it. */
+  /** Keys per delete. A server may reject a larger delete, or stall its other clients during it. */
   private static final int DELETE_KEYS = 10_000;
 
-  /** Creates a key space with random values, whose keys are all equally likely. */
+  /** Creates a key space with random values and a uniform key distribution. */
   public static KeySpace of(int count, int valueBytes, int leases) {
     Dataset data = new GeneratedData(count, valueBytes, GeneratedData.Values.RANDOM);
     return new KeySpace(data, leases, Distribution.UNIFORM, false);
@@ -34,12 +34,12 @@ public record KeySpace(Dataset data, int leases, Distribution distribution, bool
     return data.count();
   }
 
-  /** Returns the request that deletes all keys of a key space. */
+  /** Returns the request that deletes all keys under {@link #PREFIX}. */
   public static DeleteRangeRequest deleteAll() {
     return delete(PREFIX);
   }
 
-  /** Returns small requests that together delete what {@link #deleteAll} does. */
+  /** Splits {@link #deleteAll} into small requests. */
   List<DeleteRangeRequest> deleteInParts() {
     List<DeleteRangeRequest> parts = new ArrayList<>();
     DeleteRangeRequest.Builder rest = deleteAll().toBuilder();
@@ -51,7 +51,10 @@ public record KeySpace(Dataset data, int leases, Distribution distribution, bool
     return parts;
   }
 
-  /** Returns the request that deletes a prefix whose only slash is at its end. */
+  /**
+   * Returns the request that deletes a prefix. The prefix must end with a slash and contain no
+   * other.
+   */
   static DeleteRangeRequest delete(String prefix) {
     return DeleteRangeRequest.newBuilder()
         .setKey(ByteString.copyFromUtf8(prefix))
@@ -65,24 +68,27 @@ public record KeySpace(Dataset data, int leases, Distribution distribution, bool
     return ByteString.copyFrom(key.nioBuffer());
   }
 
-  /** Returns the lease of a key; 0 for none. */
+  /** Returns a key's lease ID; 0 for none. */
   long lease(int index) {
     return leased ? Operation.FIRST_LEASE + index % leases : 0;
   }
 
-  /** Writes a key as a field of a request. */
+  /** Writes a key as a protobuf field. */
   void writeKey(ByteBuf out, int field, int index) {
     Protobuf.writeBytesHeader(out, field, data.keyBytes(index));
     data.writeKey(out, index);
   }
 
-  /** Writes a value of a key as the field of a put. */
+  /** Writes a value for a key as the {@code value} field of a put. */
   void writeValue(ByteBuf out, int index, long random) {
     Protobuf.writeBytesHeader(out, PutRequest.VALUE_FIELD_NUMBER, data.valueBytes(index));
     data.writeValue(out, index, random);
   }
 
-  /** Like {@link #writeValue}, with a number in place of the first bytes, for a {@link Watcher}. */
+  /**
+   * Like {@link #writeValue}, but overwrites the first bytes with a change number for {@link
+   * Watcher} to read.
+   */
   void writeNumberedValue(ByteBuf out, int number, long random) {
     int index = number % count();
     int length = Math.max(GeneratedData.DIGITS, data.valueBytes(index));

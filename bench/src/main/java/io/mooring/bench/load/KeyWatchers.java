@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Watchers that divide the keys of the benchmark among them, and count their events. */
+/** Watchers that divide the benchmark's keys among them, and count the events they receive. */
 public final class KeyWatchers implements AutoCloseable {
   private static final int MOST_CONNECTIONS = 10;
   private static final int WAIT_SECONDS = 60;
@@ -20,9 +20,9 @@ public final class KeyWatchers implements AutoCloseable {
   private final List<Watcher> watchers = new ArrayList<>();
 
   /**
-   * Begins to watch, and waits until the server has accepted all watches.
+   * Starts the watchers, and waits until the server has accepted all watches.
    *
-   * @param revision of the first event; 0 for the next change
+   * @param revision the start revision; 0 to start at the next change
    */
   public KeyWatchers(
       Connector connector, List<Endpoint> members, KeySpace space, int count, long revision)

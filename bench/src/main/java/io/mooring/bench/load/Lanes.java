@@ -6,7 +6,10 @@ import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 
-/** Takes numbered steps in lanes, each of which begins its next when its last has ended. */
+/**
+ * Runs numbered asynchronous steps with bounded concurrency. Each lane starts a new step when its
+ * previous one completes.
+ */
 final class Lanes {
 
   private final IntPredicate more;
@@ -15,13 +18,16 @@ final class Lanes {
   private int started;
   private int running;
 
-  /** Takes whether there is a step with a number, and what begins it. */
+  /** {@code more} tests whether to run the step with a given number, and {@code step} starts it. */
   Lanes(IntPredicate more, IntFunction<CompletionStage<?>> step) {
     this.more = more;
     this.step = step;
   }
 
-  /** Starts on the event loop on which the steps end. Fails with the first step that does. */
+  /**
+   * Starts the lanes on {@code loop}, which must be the event loop on which the steps complete. The
+   * future fails as soon as any step does.
+   */
   CompletableFuture<Void> start(int lanes, Executor loop) {
     running = lanes;
     for (int i = 0; i < lanes; i++) {
@@ -30,7 +36,7 @@ final class Lanes {
     return done;
   }
 
-  /** Returns how many steps have begun. On that loop. */
+  /** Returns the number of steps started. Must be called on the event loop. */
   int started() {
     return started;
   }

@@ -2,15 +2,15 @@ package io.mooring.bench.load;
 
 import io.netty.buffer.ByteBuf;
 
-/** Operations on leases. */
+/** Lease operations. */
 final class Leases {
 
-  /** Far longer than a benchmark, so that no lease ends by itself. */
+  /** Far longer than a benchmark, so that no lease expires. */
   static final long TTL_SECONDS = 86_400;
 
   private Leases() {}
 
-  /** Writes a request to grant a lease with a chosen id. */
+  /** Writes a request to grant a lease with the given ID. */
   static void grant(ByteBuf out, long id) {
     Protobuf.writeNumber(out, 1, TTL_SECONDS);
     Protobuf.writeNumber(out, 2, id);
@@ -20,7 +20,7 @@ final class Leases {
     Protobuf.writeNumber(out, 1, id);
   }
 
-  /** The renewal of a random one of the leases. */
+  /** Renews a random lease. */
   record Renew(Style style, int leases) implements Operation {
     @Override
     public String path(Exchange exchange) {
@@ -42,7 +42,7 @@ final class Leases {
     }
   }
 
-  /** A lease that is granted and revoked. */
+  /** Grants a lease and revokes it. */
   record GrantAndRevoke() implements Writes.Write {
     @Override
     public String path(Exchange exchange) {

@@ -20,8 +20,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of one client to a cluster: a connection that is opened again, to the next server, when
- * it is lost; or, as in etcd's Go client, one to each server. It belongs to one event loop.
+ * One client's connections to a cluster. This is either a single connection that fails over to the
+ * next server when it is lost or, as in etcd's Go client, one connection per server. Confined to
+ * one event loop.
  */
 final class Link {
 
@@ -39,7 +40,7 @@ final class Link {
   private String refusal = "";
   private long refusals;
 
-  /** The place of one connection. */
+  /** Holds one connection, and reopens it on demand. */
   private final class Slot {
     int server;
     @Nullable Connection connection;
@@ -92,15 +93,15 @@ final class Link {
   }
 
   /**
-   * Creates a link of one connection, which is not open yet.
+   * Creates a link with a single connection, which is not open yet.
    *
-   * @param number chooses the first server, so that many links spread evenly over all
+   * @param number selects the first server, so that links spread evenly across the servers
    */
   Link(Connector connector, EventLoop loop, List<Endpoint> endpoints, int number) {
     this(connector, loop, endpoints, number, Style.BATCHED);
   }
 
-  /** Creates a link like that of a client library. */
+  /** Creates a link that imitates a client library. */
   Link(Connector connector, EventLoop loop, List<Endpoint> endpoints, int number, Style style) {
     this.connector = connector;
     this.loop = loop;
@@ -122,7 +123,10 @@ final class Link {
     var unused = connect();
   }
 
-  /** Moves to a server, as a balancer would. Calls under way get some time to end. */
+  /**
+   * Moves to another server, as a load balancer would. Calls in flight get a grace period to
+   * finish.
+   */
   void moveTo(int server) {
     Slot slot = slots.get(0);
     @Nullable Connection old = slot.connection;
@@ -133,7 +137,10 @@ final class Link {
     }
   }
 
-  /** Returns the connection for the next call, or null while none is open. Opens lost ones. */
+  /**
+   * Returns the connection for the next call, or null if none is open. Starts reopening any lost
+   * connection that it passes.
+   */
   @Nullable Connection usable() {
     for (int i = 0; i < slots.size() && !closed; i++) {
       Slot slot = slots.get(turn);
@@ -147,10 +154,10 @@ final class Link {
   }
 
   /**
-   * Makes a call again and again until it succeeds, on any server.
+   * Retries a call, on any server, until it succeeds.
    *
    * @param request the encoded message, which is not released
-   * @param done runs then
+   * @param done runs when the call has succeeded
    */
   void callUntilDone(String path, ByteBuf request, Runnable done) {
     @Nullable Connection open = usable();
@@ -162,7 +169,7 @@ final class Link {
         path,
         request,
         (status, reason) -> {
-          // Leases: an earlier attempt has worked although its reply was lost.
+          // These lease errors mean that an earlier attempt succeeded but its response was lost.
           if (status == Replies.OK || reason.matches(".*lease (already exists|not found).*")) {
             done.run();
           } else {
@@ -176,26 +183,29 @@ final class Link {
         });
   }
 
-  /** Like {@link #callUntilDone}. The call leaves with the next {@link #flush}. */
+  /**
+   * Like {@link #callUntilDone}, but returns a future. The request is sent by the next {@link
+   * #flush}.
+   */
   CompletableFuture<Void> call(String path, MessageLite request) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     callUntilDone(path, Unpooled.wrappedBuffer(request.toByteArray()), () -> done.complete(null));
     return done;
   }
 
-  /** Like {@link #call}, and flushes. */
+  /** Like {@link #call}, but also flushes. */
   CompletableFuture<Void> send(String path, MessageLite request) {
     CompletableFuture<Void> done = call(path, request);
     flush();
     return done;
   }
 
-  /** Reads one key, linearizably. */
+  /** Reads one key (linearizable). */
   CompletableFuture<Void> get(ByteString key) {
     return send("/etcdserverpb.KV/Range", RangeRequest.newBuilder().setKey(key).build());
   }
 
-  /** Reads the keys with a prefix, linearizably. */
+  /** Reads all keys under a prefix (linearizable). */
   CompletableFuture<Void> list(String prefix) {
     return send(
         "/etcdserverpb.KV/Range",
@@ -206,8 +216,9 @@ final class Link {
   }
 
   /**
-   * Runs a task after a pause, and flushes. Without a connection the pause begins when the attempt
-   * to open one has ended: thousands of polling clients would take the generator's core.
+   * Runs a task after a short delay, and flushes. If no connection is open, the delay starts only
+   * when the current connection attempt finishes, because thousands of polling clients would
+   * saturate the load generator's core.
    */
   void retry(Runnable task) {
     Runnable attempt =
@@ -228,22 +239,24 @@ final class Link {
             });
   }
 
-  /** Returns why the last call failed that did; empty if all have succeeded. */
+  /** Returns the error of the most recent failed call; empty if none has failed. */
   String failure() {
     return failure;
   }
 
-  /** Returns how often a member has refused a call, for lack of space or for overload. */
+  /**
+   * Returns the number of calls that a member rejected for lack of space or because of overload.
+   */
   long refusals() {
     return refusals;
   }
 
-  /** Returns the reason of the last refusal; empty if there was none. */
+  /** Returns the reason for the most recent rejection; empty if there was none. */
   String refusal() {
     return refusal;
   }
 
-  /** Sends what has gathered. */
+  /** Writes the buffered requests. */
   void flush() {
     for (int i = 0; i < slots.size(); i++) {
       @Nullable Connection connection = slots.get(i).connection;

@@ -23,8 +23,8 @@ import java.util.function.LongSupplier;
 import java.util.function.ObjIntConsumer;
 
 /**
- * The simulated clients of one target. Its methods may wait, and belong to one thread. Between two
- * phases the clients rest, and so does the target.
+ * The simulated clients of one target. The methods may block, and must be called from a single
+ * thread. Between phases the clients are idle, and so is the target.
  */
 public final class Load implements AutoCloseable {
 
@@ -51,8 +51,8 @@ public final class Load implements AutoCloseable {
   /**
    * Connects clients to a target.
    *
-   * @param loops how many event loops share the clients
-   * @throws IOException when the target cannot be reached
+   * @param loops the number of event loops to spread the clients across
+   * @throws IOException if the target cannot be reached
    */
   public static Load connect(
       Connector connector, List<Endpoint> endpoints, KeySpace space, int clients, int loops)
@@ -73,10 +73,10 @@ public final class Load implements AutoCloseable {
   }
 
   /**
-   * Grants all leases, which the keys may need, and puts all keys in a scattered order.
+   * Grants all leases, which the keys may need, and then puts all keys in scattered order.
    *
-   * @param versions how often each key is put
-   * @throws IOException names the first request that failed
+   * @param versions how many times to put each key
+   * @throws IOException for the first request that fails
    */
   public void prepare(int versions) throws IOException {
     grantLeases();
@@ -84,10 +84,10 @@ public final class Load implements AutoCloseable {
   }
 
   /**
-   * Puts all keys, many in each transaction.
+   * Puts all keys, batched into transactions.
    *
-   * @param versions how often each key is put
-   * @throws IOException names the first request that failed
+   * @param versions how many times to put each key
+   * @throws IOException for the first request that fails
    */
   public void putKeys(int versions, LoadOrder order) throws IOException {
     for (int i = 0; i < versions; i++) {
@@ -102,7 +102,7 @@ public final class Load implements AutoCloseable {
   /**
    * Grants all leases.
    *
-   * @throws IOException names the first request that failed
+   * @throws IOException for the first request that fails
    */
   public void grantLeases() throws IOException {
     callAll(
@@ -112,9 +112,9 @@ public final class Load implements AutoCloseable {
   }
 
   /**
-   * Puts the keys of instances.
+   * Registers instances by putting their keys.
    *
-   * @throws IOException names the first request that failed
+   * @throws IOException for the first request that fails
    */
   public void register(Instances instances) throws IOException {
     callAll(
@@ -124,9 +124,9 @@ public final class Load implements AutoCloseable {
   }
 
   /**
-   * Deletes the keys and leases of the benchmark; for servers that others use.
+   * Deletes the benchmark's keys and leases from a server that others also use.
    *
-   * @throws IOException names the first request that failed
+   * @throws IOException for the first request that fails
    */
   public static void clean(Connector connector, Endpoint server, KeySpace space)
       throws IOException {
@@ -147,11 +147,11 @@ public final class Load implements AutoCloseable {
   }
 
   /**
-   * Runs one phase and waits for its end.
+   * Runs one phase and waits for it to finish.
    *
-   * @param ratePerSecond arrivals a second, or 0 for a closed loop
-   * @param seconds the longest duration
-   * @param watcher called about every 100 ms; the phase ends early when it returns true
+   * @param ratePerSecond arrivals per second, or 0 for a closed loop
+   * @param seconds the maximum duration
+   * @param watcher called about every 100 ms; returning true ends the phase early
    */
   public Recorder run(Mix mix, double ratePerSecond, double seconds, Progress watcher)
       throws IOException {
@@ -173,12 +173,12 @@ public final class Load implements AutoCloseable {
     return sum;
   }
 
-  /** Spreads the clients over all members again. Any thread. */
+  /** Rebalances the clients across all members. May be called from any thread. */
   public void spread() {
     workers.forEach(Worker::spread);
   }
 
-  /** Waits for the end of a phase, and shows it to its watcher meanwhile. */
+  /** Waits for a phase to finish, reporting its progress to the listener every 100 ms. */
   static void follow(
       CompletableFuture<?> phase,
       long startNs,
@@ -205,7 +205,7 @@ public final class Load implements AutoCloseable {
     workers.forEach(Worker::close);
   }
 
-  /** Makes numbered calls of one kind on a connection of their own, a bounded number at a time. */
+  /** Makes numbered calls to one method on a new connection, with bounded concurrency. */
   private void callAll(String path, IntPredicate more, ObjIntConsumer<ByteBuf> writer)
       throws IOException {
     EventLoop loop = connector.nextLoop();
@@ -227,7 +227,7 @@ public final class Load implements AutoCloseable {
   }
 
   private static CompletableFuture<Void> call(Connection connection, String path, ByteBuf request) {
-    // A benchmark that was killed leaves its leases; one that is interrupted has not granted all.
+    // A killed benchmark leaves its leases behind, and an interrupted one has not granted them all.
     String harmless = path.equals(REVOKE) ? "lease not found" : "lease already exists";
     CompletableFuture<Void> done = new CompletableFuture<>();
     connection.call(
@@ -244,17 +244,17 @@ public final class Load implements AutoCloseable {
     return done;
   }
 
-  /** Watches a phase while it runs. */
+  /** Listens to a phase's progress, and can end the phase early. */
   @FunctionalInterface
   public interface Progress {
-    /** Watches nothing and lets the phase run to its end. */
+    /** Ignores progress and lets the phase run to completion. */
     Progress NONE = (elapsedSeconds, succeeded) -> false;
 
     /**
-     * Takes the state of the phase. Returns whether it may end now.
+     * Receives the phase's progress, and returns whether the phase may stop now.
      *
-     * @param elapsedSeconds time since its start
-     * @param succeeded operations that have succeeded since then
+     * @param elapsedSeconds the time since the phase started
+     * @param succeeded the number of operations that have succeeded in that time
      */
     boolean mayStop(double elapsedSeconds, long succeeded);
   }

@@ -4,12 +4,15 @@ import java.util.Locale;
 
 /** The order in which the keys of a {@link KeySpace} are loaded. */
 public enum LoadOrder {
-  /** Each key falls anywhere between the earlier ones, as names with random parts do. */
+  /** Each key lands anywhere among the earlier ones, like names with a random component. */
   SCATTERED,
-  /** Each key is above all earlier ones, which is the cheapest order for any store. */
+  /** Each key sorts after all earlier ones, which is the cheapest order for any store. */
   SORTED;
 
-  /** Returns the key at a position; the positions below {@code count} give each key once. */
+  /**
+   * Returns the index of the key to load at a position. The positions below {@code count} yield
+   * each key exactly once.
+   */
   int key(int position, int count) {
     if (this == SORTED) {
       return position;
@@ -22,7 +25,10 @@ public enum LoadOrder {
     return key;
   }
 
-  /** A permutation of the numbers with so many bits: each of the steps can be undone. */
+  /**
+   * Permutes the numbers of {@code bits} bits. It is a permutation because every step is
+   * invertible.
+   */
   private static int shuffle(int number, int bits) {
     int mask = (1 << bits) - 1;
     int mixed = number;

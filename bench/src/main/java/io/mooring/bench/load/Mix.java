@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Operations and how often each is chosen, written {@code put=1,get=9}. A single name stands for
- * that operation alone.
+ * A weighted mix of operations, written as {@code put=1,get=9}. A single name means only that
+ * operation.
  */
 public final class Mix {
 
@@ -20,9 +20,9 @@ public final class Mix {
   private Mix() {}
 
   /**
-   * Reads a mix.
+   * Parses a mix.
    *
-   * @throws IllegalArgumentException names the part that is wrong
+   * @throws IllegalArgumentException if an operation or weight is invalid
    */
   public static Mix parse(String text, KeySpace space) {
     Mix mix = new Mix();
@@ -35,7 +35,7 @@ public final class Mix {
     return mix;
   }
 
-  /** Returns the mix of one transaction that is sent again and again. */
+  /** Returns a mix that repeatedly sends the same transaction. */
   public static Mix repeating(TxnRequest txn) {
     Mix mix = new Mix();
     mix.add("txn", new Writes.SameTxn(txn.toByteString()), 1);
@@ -57,7 +57,7 @@ public final class Mix {
     return Integer.parseInt(digits);
   }
 
-  /** Returns the names of the operations, in the order of their indexes. */
+  /** Returns the names of the operations, in index order. */
   public List<String> names() {
     return List.copyOf(names);
   }
@@ -67,7 +67,7 @@ public final class Mix {
     return operations.stream().anyMatch(Operation::writes);
   }
 
-  /** Returns the share of each operation in words: {@code 40% renew, 60% get}. */
+  /** Describes each operation's share, as in {@code 40% renew, 60% get}. */
   public String describe() {
     if (names.size() == 1) {
       return names.get(0);

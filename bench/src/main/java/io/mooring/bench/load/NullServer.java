@@ -20,21 +20,23 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A server that does nothing: it answers every call at once with the reply of a put. What the load
- * generator reaches against it is the most that any measurement can show. The generator also gets
- * warm here, so that the first seconds of a real server are not its own.
+ * A no-op server that immediately responds to every call with a put response. The load generator's
+ * throughput against it is the upper bound of any measurement. Running against it also warms up the
+ * load generator, whose JIT compilation would otherwise distort a real server's first seconds.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // timers and callbacks, which nobody awaits
+@SuppressWarnings("FutureReturnValueIgnored") // fire-and-forget timers and callbacks
 public final class NullServer implements AutoCloseable {
 
   private static final int PREFACE_BYTES = 24;
   private static final int FRAME_HEADER_BYTES = 9;
   private static final int WINDOW_BYTES = 1 << 30;
 
-  /** Behind ":status: 200": one gRPC message that holds a response header with revision 1. */
+  /**
+   * The body that follows ":status: 200": one gRPC message, whose response header has revision 1.
+   */
   private static final byte[] REPLY = {0, 0, 0, 0, 4, 0x0A, 2, 0x18, 1};
 
-  /** "grpc-status: 0" without an entry in the table. */
+  /** "grpc-status: 0", as an HPACK literal without indexing. */
   private static final byte[] TRAILERS = {
     0, 11, 'g', 'r', 'p', 'c', '-', 's', 't', 'a', 't', 'u', 's', 1, '0'
   };

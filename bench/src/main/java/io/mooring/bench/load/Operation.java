@@ -6,38 +6,37 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One kind of request. It has no state of its own; what differs between calls is in the {@link
- * Exchange}.
+ * One kind of request. Operations are stateless; per-call state is kept in the {@link Exchange}.
  */
 interface Operation {
 
-  /** How a call relates to its gRPC stream. */
+  /** How an operation uses gRPC streams. */
   enum Style {
-    /** One request and its replies until the server ends the call. */
+    /** One request, followed by responses until the server ends the call. */
     UNARY,
-    /** All requests of a client on one stream, each answered by one message. */
+    /** All of a client's requests share one stream, and each gets one response. */
     SHARED_STREAM,
-    /** A new stream for each request, cancelled after its first reply, as Go clients do. */
+    /** A new stream for each request, canceled after the first response, as Go clients do. */
     STREAM_EACH
   }
 
-  /** Largest number of keys that a plain range may ask for. */
+  /** Maximum number of keys in a {@code range-N} operation. */
   int MAX_RANGE = 1_000_000;
 
-  /** Keys in one page of a paged range; Kubernetes uses the same number. */
+  /** Keys per page of a paged range. Kubernetes uses the same page size. */
   int PAGE = 500;
 
-  /** The id of the first lease of a key space; the others follow it. */
+  /** The ID of a key space's first lease. The others are numbered consecutively. */
   long FIRST_LEASE = 7_587_869_134_000L;
 
   String path(Exchange exchange);
 
   void write(ByteBuf out, Exchange exchange);
 
-  /** Reads one message of a reply, and notes what is wrong with it. */
+  /** Reads one response message, and records any error in the exchange. */
   void read(ByteBuf reply, Exchange exchange);
 
-  /** Checks the replies of a step that has ended. Returns whether the operation is complete. */
+  /** Verifies the responses of a finished step, and returns whether the operation is complete. */
   default boolean complete(Exchange exchange) {
     return true;
   }
@@ -46,13 +45,13 @@ interface Operation {
     return Style.UNARY;
   }
 
-  /** Whether the operation writes; a store is then measured by what it puts on the disk. */
+  /** Whether the operation writes. If so, the benchmark also measures the bytes written to disk. */
   default boolean writes() {
     return false;
   }
 
   /**
-   * Finds an operation by its name in the command line, such as {@code put} or {@code range-1000}.
+   * Finds an operation by its command-line name, such as {@code put} or {@code range-1000}.
    *
    * @throws IllegalArgumentException if there is none
    */

@@ -11,7 +11,10 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The requests of another registry's clients. Each service has {@link #PER_SERVICE} instances. */
+/**
+ * Builds the requests that Eureka and Consul clients send. Each service has {@link #PER_SERVICE}
+ * instances.
+ */
 public enum OtherRegistry {
   EUREKA {
     @Override
@@ -102,12 +105,12 @@ public enum OtherRegistry {
     return "service-" + number / PER_SERVICE;
   }
 
-  /** An address that is only stored and listed. */
+  /** Returns an instance's address, which is stored and listed but never contacted. */
   static String hostOf(int number) {
     return "10.%s.%s.%s".formatted(number >> 16 & 255, number >> 8 & 255, number & 255);
   }
 
-  /** Returns the name of its load, and of its flag. */
+  /** Returns the name used for the workload and in the {@code --listen-} flag. */
   public String word() {
     return name().toLowerCase(Locale.ROOT);
   }
@@ -118,13 +121,13 @@ public enum OtherRegistry {
 
   public abstract Call heartbeat(int port, int number);
 
-  /** Returns the request with which a caller finds an instance. */
+  /** Returns the request that a client sends to discover an instance. */
   public abstract Call list(int port, int number);
 
-  /** Returns the healthy instances in the reply to {@link #list}. */
+  /** Returns the number of healthy instances in the response to {@link #list}. */
   public abstract int count(Buffer list);
 
-  /** Starts the real server of the protocol. */
+  /** Starts a real Eureka or Consul server. */
   public RegistryServer startServer(Path program) throws IOException {
     return this == EUREKA ? RegistryServer.eureka(program) : RegistryServer.consul(program);
   }

@@ -14,7 +14,7 @@ import java.util.function.LongConsumer;
  */
 final class Pacer {
 
-  /** At high rates, one timer serves several arrivals. */
+  /** Minimum delay between polls. At high rates, one timer then serves several arrivals. */
   private static final long MIN_POLL_NS = 50_000;
 
   private final double perSecond;
@@ -55,7 +55,10 @@ final class Pacer {
     return dueNs;
   }
 
-  /** Passes each arrival's scheduled time to an action. Completes after the last, or if stopped. */
+  /**
+   * Runs an action for each arrival, passing its scheduled time. The future completes after the
+   * last arrival, or when stopped.
+   */
   CompletableFuture<Void> forEach(EventLoop loop, BooleanSupplier stopped, LongConsumer action) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     Runnable arrival =
@@ -69,7 +72,10 @@ final class Pacer {
     return done;
   }
 
-  /** Runs a task now and whenever arrivals are due. It takes as many of them as it can send. */
+  /**
+   * Runs a task now and whenever arrivals are due. The task should {@link #take} as many as it can
+   * send.
+   */
   void poll(EventLoop loop, BooleanSupplier stopped, Runnable task) {
     repeat(loop, MIN_POLL_NS, stopped, task, new CompletableFuture<>());
   }

@@ -17,8 +17,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Ages a store quickly: transactions put records under ever new names, spread over many services,
- * and delete them again. Only their history remains, which no watcher of a {@link Registry} sees.
+ * Ages a store quickly. Transactions put records under unique names, spread across many services,
+ * and then delete them. Only their history remains, and no {@link Registry} watcher sees it.
  */
 public final class PastInstances implements AutoCloseable {
 
@@ -38,7 +38,7 @@ public final class PastInstances implements AutoCloseable {
     link = new Link(connector, loop, List.of(member), 0);
   }
 
-  /** Writes about so many bytes of records, and at least one transaction. */
+  /** Writes about {@code bytes} of records, in at least one transaction. */
   public CompletableFuture<Void> write(long bytes) {
     return new Lanes(
             number -> (long) number * PER_TXN * RECORD_BYTES <= bytes, number -> comeAndGo())

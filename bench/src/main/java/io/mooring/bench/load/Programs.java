@@ -14,11 +14,11 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Programs that come and go. Each opens a connection of its own, follows a few services of a {@link
- * Registry}, and leaves. They run on one event loop; the public methods are for any thread.
+ * Short-lived clients. Each opens its own connection, watches a few services of a {@link Registry},
+ * and disconnects. They run on one event loop; the public methods may be called from any thread.
  */
 public final class Programs implements AutoCloseable {
-  /** That each program follows. */
+  /** Number of services that each client watches. */
   public static final int SERVICES = 5;
 
   private final Connector connector;
@@ -38,16 +38,16 @@ public final class Programs implements AutoCloseable {
   }
 
   /**
-   * Programs that have a token connect and watch.
+   * Runs clients that already have a token, and only connect and watch.
    *
-   * @param more whether the program with a number is to run
-   * @return how many have
+   * @param more whether to run the client with a given number
+   * @return the number of clients that ran
    */
   public CompletableFuture<Integer> connect(IntPredicate more) {
     return run(more, this::watch);
   }
 
-  /** Like {@link #connect}, but each program first logs in, and lists its services. */
+  /** Like {@link #connect}, but each client first authenticates and lists its services. */
   public CompletableFuture<Integer> start(IntPredicate more) {
     return run(
         more,
@@ -90,7 +90,7 @@ public final class Programs implements AutoCloseable {
     return Watcher.startAll(List.of(watcher), Runnable::run, 0);
   }
 
-  /** Ends the programs that still run, whose futures then never complete. */
+  /** Closes the clients that are still running. Their futures never complete. */
   @Override
   public void close() {
     loop.execute(

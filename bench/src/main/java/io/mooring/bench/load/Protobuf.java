@@ -4,8 +4,8 @@ import com.google.protobuf.CodedOutputStream;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Writes and reads the few protobuf fields that the load needs, straight in the buffers of the
- * connection. Message objects would double the CPU time of the generator.
+ * Encodes and decodes the few protobuf fields that the workloads need, directly in the connection's
+ * buffers. Message objects would double the load generator's CPU time.
  */
 final class Protobuf {
 
@@ -25,13 +25,13 @@ final class Protobuf {
     out.writeByte((int) rest);
   }
 
-  /** Writes a number; the field must have a number below 16. */
+  /** Writes a varint field. The field number must be below 16. */
   static void writeNumber(ByteBuf out, int field, long value) {
     out.writeByte(field << 3 | VARINT);
     writeVarint(out, value);
   }
 
-  /** Writes the start of a field of bytes, which the caller writes next. */
+  /** Writes the tag and length of a length-delimited field. The caller writes its contents next. */
   static void writeBytesHeader(ByteBuf out, int field, int length) {
     out.writeByte(field << 3 | BYTES);
     writeVarint(out, length);
@@ -49,12 +49,14 @@ final class Protobuf {
     throw new IllegalStateException("a response contains an unterminated varint");
   }
 
-  /** Returns the size of a field with so many bytes and a number below 16. */
+  /** Returns the encoded size of a length-delimited field whose number is below 16. */
   static int fieldSize(int bytes) {
     return 1 + CodedOutputStream.computeUInt32SizeNoTag(bytes) + bytes;
   }
 
-  /** Returns a number of a message, 0 if it is absent, and leaves the message unread. */
+  /**
+   * Returns the value of a varint field, or 0 if it is absent. Leaves the reader index unchanged.
+   */
   static long number(ByteBuf message, int field) {
     int start = message.readerIndex();
     long value =
@@ -63,7 +65,7 @@ final class Protobuf {
     return value;
   }
 
-  /** Like {@link #number}, for a field of the first message in an outer field. */
+  /** Like {@link #number}, but for a field of the first message in field {@code outer}. */
   static long nestedNumber(ByteBuf message, int outer, int field) {
     int start = message.readerIndex();
     boolean found =
@@ -74,7 +76,10 @@ final class Protobuf {
     return value;
   }
 
-  /** Reads up to the value of the next field with a tag. Returns false at the end. */
+  /**
+   * Advances to the value of the next field with the given tag. Returns false if there is none
+   * before {@code end}.
+   */
   static boolean seek(ByteBuf in, int wanted, int end) {
     while (in.readerIndex() < end) {
       int tag = (int) readVarint(in);
@@ -86,7 +91,7 @@ final class Protobuf {
     return false;
   }
 
-  /** Reads the length of a field of bytes, and returns the index behind it. */
+  /** Reads the length of a length-delimited field, and returns the index just past its contents. */
   static int endOfField(ByteBuf in) {
     int length = (int) readVarint(in);
     return in.readerIndex() + length;

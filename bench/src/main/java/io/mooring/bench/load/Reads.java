@@ -6,7 +6,7 @@ import io.netty.buffer.ByteBufUtil;
 import java.io.IOException;
 import java.util.function.LongToIntFunction;
 
-/** Operations that read keys. Every key and value of a reply is checked. */
+/** Read operations. Every key and value in a response is verified. */
 final class Reads {
 
   private static final String RANGE = "/etcdserverpb.KV/Range";
@@ -18,7 +18,7 @@ final class Reads {
 
   private Reads() {}
 
-  /** A read of one key, or of neighbouring keys at once. */
+  /** Reads one key, or a range of adjacent keys in one request. */
   static class Range implements Operation {
     final KeySpace space;
     final int keys;
@@ -47,7 +47,8 @@ final class Reads {
     }
 
     int firstKey(Exchange exchange) {
-      // Aligned, as the instances of one service are, as long as there are several such ranges.
+      // Ranges start at multiples of their size, so they are disjoint, like the instances of
+      // different services.
       return ranges.applyAsInt(exchange.random) * keys;
     }
 
@@ -63,7 +64,7 @@ final class Reads {
       }
     }
 
-    /** Reads from an array: a {@link ByteBuf} checks its state for each byte. */
+    /** Parses from an array, because a {@link ByteBuf} checks its state on every byte. */
     @Override
     public void read(ByteBuf reply, Exchange exchange) {
       int length = reply.readableBytes();
@@ -86,7 +87,10 @@ final class Reads {
       reply.skipBytes(length);
     }
 
-    /** Checks the key-value with an index. The stream reads the array from {@code start} on. */
+    /**
+     * Verifies the next key-value pair against the key at {@code index}. The stream's position 0
+     * corresponds to {@code bytes[start]}.
+     */
     private void keyValue(
         CodedInputStream in, byte[] bytes, int start, int index, Exchange exchange)
         throws IOException {
@@ -126,7 +130,7 @@ final class Reads {
     }
   }
 
-  /** The first page of a list of all keys, with the count of all. */
+  /** Reads the first page of a list of all keys, with the total key count. */
   static final class Counted extends Range {
     Counted(KeySpace space, int keys) {
       super(space, keys, false);
@@ -157,7 +161,7 @@ final class Reads {
     Protobuf.writeNumber(out, 3, limit);
   }
 
-  /** A read of neighbouring keys in pages, as Kubernetes lists. */
+  /** Reads adjacent keys in pages, as Kubernetes does for lists. */
   static final class Pages extends Range {
     Pages(KeySpace space, int keys) {
       super(space, keys, false);
@@ -179,7 +183,7 @@ final class Reads {
     }
   }
 
-  /** A read of neighbouring keys that the server sends in parts; etcd has it from 3.7 on. */
+  /** Reads adjacent keys with {@code RangeStream}, which etcd supports since 3.7. */
   static final class Stream extends Range {
     Stream(KeySpace space, int keys) {
       super(space, keys, false);

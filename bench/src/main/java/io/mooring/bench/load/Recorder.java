@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * What one phase of load has measured: latencies of each operation, and failures. Recorders of
- * several event loops are added up.
+ * Records one phase's failures and per-operation latencies. Each event loop has its own recorder,
+ * and they are merged at the end.
  */
 public final class Recorder {
 
@@ -35,7 +35,7 @@ public final class Recorder {
     return new Histogram(1, LONGEST_US, DIGITS);
   }
 
-  /** Adds one latency. Those of more than two minutes count as two minutes. */
+  /** Records one latency, capped at two minutes. */
   static void record(Histogram latencies, long intendedNs, long nowNs) {
     latencies.recordValue(Math.min(LONGEST_US, Math.max(1, (nowNs - intendedNs) / 1_000)));
   }
@@ -52,7 +52,10 @@ public final class Recorder {
     failures.merge(key, 1L, Long::sum);
   }
 
-  /** Counts a request whose time had come, but for which no client was free until the end. */
+  /**
+   * Records a request that was due, but was never sent because no client became free before the
+   * phase ended.
+   */
   void unsent(int operation, long intendedNs, long nowNs) {
     unsent++;
     record(latencies.get(operation), intendedNs, nowNs);
@@ -67,12 +70,12 @@ public final class Recorder {
     unsent += other.unsent;
   }
 
-  /** Returns the operations that succeeded before the end of the phase. */
+  /** Returns the number of operations that succeeded before the phase ended. */
   public long succeededCalls() {
     return succeeded;
   }
 
-  /** Returns how many requests of a fixed rate were not even sent in time. */
+  /** Returns the number of fixed-rate requests that were due but never sent. */
   public long unsentCalls() {
     return unsent;
   }
@@ -82,14 +85,14 @@ public final class Recorder {
     return latencies.get(operation);
   }
 
-  /** Returns the latencies of all operations together, in microseconds. */
+  /** Returns the combined latencies of all operations, in microseconds. */
   public Histogram allLatencies() {
     Histogram all = newHistogram();
     latencies.forEach(all::add);
     return all;
   }
 
-  /** Returns the reasons of failures and how often each was met. */
+  /** Returns the number of failures for each reason. */
   public Map<String, Long> failures() {
     return Map.copyOf(failures);
   }

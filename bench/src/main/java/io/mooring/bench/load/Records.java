@@ -7,20 +7,21 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 
 /**
- * Makes records like those that a member stores for Eureka's instances in Kubernetes. They share
- * their field names, repeat an address and a name several times, and have some random ids. That
- * decides how they compress: in blocks of 4 KiB, to about a third with LZ4 and a quarter with zstd.
+ * Generates records like those that a member stores for Eureka instances running in Kubernetes.
+ * They share field names, repeat an address and a name several times, and contain a few random IDs.
+ * That determines how well they compress: in 4 KiB blocks, to about a third with LZ4 and a quarter
+ * with zstd.
  */
 final class Records {
 
-  /** The size of each record; blanks follow one that is shorter. */
+  /** The size of each record. Shorter ones are padded with spaces. */
   static final int BYTES = 840;
 
   private static final List<String> SUBJECTS =
       List.of("order", "cart", "price", "stock", "user", "search", "mail", "tax", "ship", "pay");
   private static final List<String> ROLES = List.of("api", "web", "sync", "feed", "edge", "job");
 
-  /** The characters of the suffixes that Kubernetes gives to pods. */
+  /** The characters that Kubernetes uses in pod name suffixes. */
   private static final String POD_ALPHABET = "bcdfghjklmnpqrstvwxz2456789";
 
   private static final long FIRST_MS = 1_760_000_000_000L;
@@ -28,7 +29,7 @@ final class Records {
 
   private Records() {}
 
-  /** Fills an array with one record after the other. The last one may be cut. */
+  /** Fills an array with consecutive records. The last one may be truncated. */
   static void fill(byte[] pool, SplittableRandom random) {
     for (int at = 0; at < pool.length; at += BYTES) {
       String record = next(random);

@@ -31,11 +31,11 @@ import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 
 /**
- * The clients of a service registry: instances that keep their leases alive and change now and
- * then, and watchers that must see every change of their service.
+ * The simulated clients of a service registry: instances that keep their leases alive and change
+ * occasionally, and watchers that must receive every change to their service.
  *
- * <p>All clients go on when a member dies: they use another, repeat what failed, and watch on from
- * the revision after the last that they saw. Everything runs on one event loop; the public methods
+ * <p>When a member fails, its clients fail over to another, retry failed requests, and resume their
+ * watches after the last revision they saw. Everything runs on one event loop; the public methods
  * may be called from any thread.
  */
 public final class Registry implements AutoCloseable {
@@ -52,13 +52,13 @@ public final class Registry implements AutoCloseable {
   private final Dataset values;
   private final SplittableRandom random = new SplittableRandom(1);
 
-  /** For each instance, the events of its deletion that watchers still have to get. */
+  /** For each instance, the number of delete events that watchers have yet to receive. */
   private final int[] unseenDeletes;
 
   private final BitSet vanished = new BitSet();
   private final BitSet reregistering = new BitSet();
 
-  /** Instances that have stopped renewing, and whose keys are still there. */
+  /** Instances that have stopped renewing, but whose keys still exist. */
   private final BitSet dying = new BitSet();
 
   private final Histogram toEach = Recorder.newHistogram();
@@ -72,15 +72,15 @@ public final class Registry implements AutoCloseable {
   private boolean closed;
 
   /**
-   * What the clients have seen so far.
+   * What the clients have observed so far.
    *
-   * @param latencies microseconds from the intended time of each change until the last watcher has
-   *     it, since the last outcome
-   * @param missed events that a watcher never got
-   * @param expired instances that vanished although their leases were renewed
-   * @param replaced instances that have registered again
+   * @param latencies microseconds from each change's scheduled time until the last watcher received
+   *     it, since the previous outcome
+   * @param missed events that a watcher never received
+   * @param expired instances that expired although their leases were being renewed
+   * @param replaced instances that have re-registered
    * @param rejected attempts that a member rejected, for lack of space or because of overload
-   * @param reason the reason for one of those
+   * @param reason the reason for one of those rejections
    */
   public record Outcome(
       Histogram latencies, long missed, long expired, long replaced, long rejected, String reason) {
@@ -100,7 +100,7 @@ public final class Registry implements AutoCloseable {
     }
   }
 
-  /** Creates clients that connect when they need to. */
+  /** Creates the clients, which connect lazily. */
   public Registry(Connector connector, List<Endpoint> members, RegistryShape shape) {
     this.loop = connector.nextLoop();
     this.shape = shape;
@@ -146,17 +146,22 @@ public final class Registry implements AutoCloseable {
     }
   }
 
-  /** Opens all connections, so many at a time. The future fails if one cannot be opened. */
+  /**
+   * Opens all connections, for {@code atOnce} links at a time. The future fails if any cannot be
+   * opened.
+   */
   public CompletableFuture<Void> connect(int atOnce) {
     return new Lanes(i -> i < allLinks.size(), i -> allLinks.get(i).connect()).start(atOnce, loop);
   }
 
-  /** Closes all connections, and opens them again at once. */
+  /** Closes all connections and immediately reopens them. */
   public void reconnect() {
     loop.execute(() -> allLinks.forEach(Link::reconnect));
   }
 
-  /** Grants every instance a lease and puts its key. The future completes after the last. */
+  /**
+   * Grants each instance a lease and puts its key. The future completes when all have registered.
+   */
   public CompletableFuture<Void> register() {
     loop.execute(renewals::start);
     return each(shape.instances(), this::register);
@@ -181,7 +186,7 @@ public final class Registry implements AutoCloseable {
     return Watcher.startAll(watchers, loop, 0).thenRun(() -> watching = true);
   }
 
-  /** Changes instances at a fixed rate for some time; the future completes at its end. */
+  /** Updates instances at a fixed rate. The future completes when the last update has been sent. */
   public CompletableFuture<Void> change(int perSecond, double seconds) {
     return atRate(
         perSecond,
@@ -193,7 +198,7 @@ public final class Registry implements AutoCloseable {
         });
   }
 
-  /** Changes a number of instances at once, as a new release does. */
+  /** Updates {@code count} instances at the same time, as a deploy does. */
   public void deploy(int count) {
     loop.execute(
         () -> {
@@ -205,17 +210,18 @@ public final class Registry implements AutoCloseable {
   }
 
   /**
-   * Restarts instances at a fixed rate for some time: each deletes its key, and registers with a
-   * new lease while the old one lapses. One whose last restart is still under way misses its turn.
+   * Restarts instances at a fixed rate. Each deletes its key and registers with a new lease,
+   * leaving the old lease to expire. An instance whose previous restart is still in progress is
+   * skipped.
    */
   public CompletableFuture<Void> reregister(int perSecond, int seconds) {
     return atRate(perSecond, seconds, intendedNs -> reregisterIfIdle(nextInstance()));
   }
 
   /**
-   * Like {@link #reregister(int, int)}, but in waves, and only among one half of the instances. An
-   * instance that is replaced within its TTL never shows a lost renewal, so the other half keeps
-   * its leases.
+   * Like {@link #reregister(int, int)}, but in waves, and for only half of the instances. The other
+   * half keep their leases, because an instance that is replaced within its TTL would never reveal
+   * a lost renewal.
    */
   public CompletableFuture<Void> redeploy(int perSecond, BooleanSupplier ended) {
     int half = Math.max(1, shape.instances() / 2);
@@ -225,7 +231,7 @@ public final class Registry implements AutoCloseable {
             loop,
             () -> closed || ended.getAsBoolean(),
             intendedNs -> {
-              // The remainder of the rate is spread over the waves of a second.
+              // Spread the remainder of the division across the waves of each second.
               long size =
                   (perSecond + waves.getAndIncrement() % WAVES_PER_SECOND) / WAVES_PER_SECOND;
               for (long i = 0; i < size; i++) {
@@ -240,17 +246,17 @@ public final class Registry implements AutoCloseable {
     }
   }
 
-  /** Restarts instances as fast as the members answer, and returns how many. */
+  /** Restarts instances as fast as the members respond, and returns how many were restarted. */
   public CompletableFuture<Integer> reregisterAtOnce(IntPredicate more) {
     return atOnce(more, number -> replace(nextIdle(), this::delete));
   }
 
-  /** Like {@link #reregisterAtOnce}, but an instance leaves by revoking its lease. */
+  /** Like {@link #reregisterAtOnce}, but each instance deregisters by revoking its lease. */
   public CompletableFuture<Integer> replaceAtOnce(IntPredicate more) {
     return atOnce(more, number -> replace(nextIdle(), this::revoke));
   }
 
-  /** Lets the clients list services as fast as the members answer, and returns how many. */
+  /** Lists services as fast as the members respond, and returns the number of lists. */
   public CompletableFuture<Integer> list(IntPredicate more) {
     return atOnce(
         more, number -> client(number).list(service(random.nextInt(services.size())).prefix));
@@ -286,7 +292,10 @@ public final class Registry implements AutoCloseable {
     return client(instance).send("/etcdserverpb.Lease/LeaseRevoke", request);
   }
 
-  /** Replaces an instance as a rolling deploy does: the new one registers, then the old leaves. */
+  /**
+   * Replaces an instance as a rolling deploy does: registers the new one, then revokes the old
+   * one's lease.
+   */
   CompletableFuture<Void> roll(int instance) {
     long old = lease(instance);
     return replacing(instance, () -> register(instance).thenCompose(up -> revoke(instance, old)));
@@ -317,15 +326,17 @@ public final class Registry implements AutoCloseable {
     return renewals.answered();
   }
 
-  /** Returns the microseconds from each put to each of its watchers, since the last call. */
+  /**
+   * Returns the delays from each put to each of its watchers since the last call, in microseconds.
+   */
   public CompletableFuture<Histogram> latencies() {
     return CompletableFuture.supplyAsync(() -> take(toEach), loop);
   }
 
   /**
-   * Waits until every watcher has every change.
+   * Waits until every watcher has received every change.
    *
-   * @param patienceSeconds after this time, what has not arrived counts as missed
+   * @param patienceSeconds the timeout, after which undelivered events count as missed
    */
   public CompletableFuture<Outcome> outcome(int patienceSeconds) {
     return onLoop(() -> settle(patienceSeconds).thenApply(end -> outcome()));
@@ -339,15 +350,16 @@ public final class Registry implements AutoCloseable {
   }
 
   /**
-   * Lets instances die without a word, while the others go on renewing.
+   * Makes instances stop renewing without deregistering, while the others continue.
    *
-   * @param patienceSeconds an instance that outlives its TTL by so long counts as this late
-   * @return microseconds from the end of each TTL until the first watcher sees the key go
+   * @param patienceSeconds how long to wait beyond the TTL; an instance that still exists then is
+   *     recorded as that late
+   * @return microseconds from the end of each TTL until the first watcher sees the delete
    */
   public CompletableFuture<Histogram> die(int count, int patienceSeconds) {
     return onLoop(
         () -> {
-          unseenEvents = 0; // the outcome has counted them, and they must not be awaited again
+          unseenEvents = 0; // already counted by outcome(); don't wait for them again
           for (int i = 0; i < count; i++) {
             int instance = (int) ((long) i * shape.instances() / count);
             dying.set(instance, !vanished.get(instance));
@@ -369,7 +381,7 @@ public final class Registry implements AutoCloseable {
     return each(shape.instances(), this::revoke).thenRun(this::close);
   }
 
-  /** Closes the connections, and leaves the leases to lapse. */
+  /** Closes the connections, leaving the leases to expire. */
   @Override
   public void close() {
     loop.execute(
@@ -384,7 +396,10 @@ public final class Registry implements AutoCloseable {
     return closed;
   }
 
-  /** Returns this instance or the next one that is not being replaced; -1 if there is none. */
+  /**
+   * Returns the first instance at or after this one, wrapping around, that is not being replaced;
+   * -1 if there is none.
+   */
   int idleFrom(int instance) {
     int idle = reregistering.nextClearBit(instance);
     idle = idle < shape.instances() ? idle : reregistering.nextClearBit(0);
@@ -411,7 +426,10 @@ public final class Registry implements AutoCloseable {
     return services.get(instanceOrWatcher % services.size());
   }
 
-  /** An instance with a record gets a new name with each lease, as a pod does. */
+  /**
+   * Returns an instance's key. If values are records, the key changes with each lease, like a pod's
+   * name.
+   */
   ByteString key(int instance) {
     String suffix = shape.hasRecords() ? "-" + Long.toHexString(renewals.lease(instance)) : "";
     return ByteString.copyFromUtf8(service(instance).prefix + instance + suffix);
@@ -428,7 +446,8 @@ public final class Registry implements AutoCloseable {
       if (shape.hasRecords()) {
         value.writeCharSequence(RegistryShape.RECORD_START, StandardCharsets.US_ASCII);
         values.writeValue(value, number, random.nextLong());
-        value.setByte(RegistryShape.RECORD_START.length() + GeneratedData.DIGITS, ','); // for its {
+        value.setByte(
+            RegistryShape.RECORD_START.length() + GeneratedData.DIGITS, ','); // replaces {
       } else {
         values.writeValue(value, number, random.nextLong());
       }
@@ -437,12 +456,12 @@ public final class Registry implements AutoCloseable {
     return client(instance).call("/etcdserverpb.KV/Put", put.build());
   }
 
-  /** Runs a task for each number, a bounded number at a time. */
+  /** Runs a task for each number below {@code count}, with bounded concurrency. */
   private CompletableFuture<Void> each(int count, IntFunction<CompletionStage<?>> task) {
     return new Lanes(number -> number < count, task).start(shape.callsAtOnce(), loop);
   }
 
-  /** Runs an action at even intervals, each at its own time, which it is given. */
+  /** Runs an action at even intervals, passing it each scheduled time. */
   private CompletableFuture<Void> atRate(int perSecond, double seconds, LongConsumer action) {
     return Pacer.even(perSecond, System.nanoTime(), (long) (seconds * 1e9))
         .forEach(loop, () -> closed, action);
@@ -452,7 +471,10 @@ public final class Registry implements AutoCloseable {
     return CompletableFuture.completedFuture(step).thenComposeAsync(Supplier::get, loop);
   }
 
-  /** Completes when the watchers have all that is to come, or after some seconds. */
+  /**
+   * Returns a future that completes when the watchers have received all expected events, or after
+   * the timeout.
+   */
   private CompletableFuture<Void> settle(int seconds) {
     CompletableFuture<Void> end = new CompletableFuture<>();
     settled = end;
@@ -486,10 +508,16 @@ public final class Registry implements AutoCloseable {
     }
   }
 
-  /** Takes what the watchers of one service see. It numbers its changes from 1. */
+  /**
+   * Tracks the events that one service's watchers receive. The service's changes are numbered from
+   * 1.
+   */
   private final class Service implements Watcher.Observer {
 
-    /** The number of a put before the watchers, which those at a lagging member may still see. */
+    /**
+     * The change number of puts made before the watchers started. Watchers on a lagging member may
+     * still receive those.
+     */
     static final int UNWATCHED = 0;
 
     final String prefix;

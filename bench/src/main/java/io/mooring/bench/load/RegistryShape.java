@@ -3,14 +3,14 @@ package io.mooring.bench.load;
 import io.mooring.bench.support.Text;
 
 /**
- * The size of a simulated {@link Registry}, and the habits of its clients. Instances take turns at
- * the services and at the clients, and watchers at the services.
+ * The size of a simulated {@link Registry} and the behavior of its clients. Instances are assigned
+ * round-robin to services and to clients, and watchers to services.
  *
- * @param prefixFormat of the keys of a service, with a place for its number
- * @param valueBytes 0 for values that hold only the number of their change
- * @param watchConnections on which each watcher has a stream of its own; 0 if the watchers belong
- *     to the clients, and those of one client share a stream
- * @param callsAtOnce of the registration, and of replacements at full speed
+ * @param prefixFormat the format of a service's key prefix, with a placeholder for its number
+ * @param valueBytes the value size; 0 for values that contain only the change number
+ * @param watchConnections the number of dedicated watch connections, on which each watcher has its
+ *     own stream; 0 if watchers use the clients' connections, with one shared stream per client
+ * @param callsAtOnce the concurrency of registration and of replacements at full speed
  */
 public record RegistryShape(
     int instances,
@@ -26,15 +26,21 @@ public record RegistryShape(
 
   private static final int MAX_RENEWALS_PER_SECOND = 200_000;
 
-  /** Where each renewal is a call. 100,000 instances then have a TTL of 90 s, as in Eureka. */
+  /**
+   * The limit when each renewal is a separate call. It gives 100,000 instances a TTL of 90 s, as in
+   * Eureka.
+   */
   private static final int MAX_RENEWAL_CALLS_PER_SECOND = 3_333;
 
   private static final int WATCHERS_PER_SERVICE = 10;
 
-  /** One for each member. */
+  /** One per member. */
   private static final int MIN_CLIENTS = 3;
 
-  /** Begins a record. The number of its change follows, whose zeros JSON allows after the 1. */
+  /**
+   * The start of a record. The zero-padded change number follows, and the leading 1 keeps it valid
+   * JSON.
+   */
   static final String RECORD_START = "{\"change\":1";
 
   private static final int RECORD_BYTES =
@@ -43,21 +49,21 @@ public record RegistryShape(
   /** How clients connect and renew. */
   public enum Style {
     /**
-     * As etcd's Go client: calls take turns at connections to all members. Every 500 ms, one stream
-     * carries the renewals of the leases whose last answer is a third of the TTL old.
+     * Like etcd's Go client: calls go round-robin over connections to all members. Every 500 ms,
+     * one stream renews the leases that were last confirmed a third of the TTL ago.
      */
     GO,
-    /** As Mooring's Java client: one connection, and a timer and a call for each renewal. */
+    /** Like Mooring's Java client: one connection, with a timer and a call for each renewal. */
     JAVA,
     /** One connection carries all renewals, at an even rate and in batches. */
     BATCHED,
-    /** Nothing is renewed. */
+    /** Leases are not renewed. */
     UNRENEWED
   }
 
   /**
-   * Returns one service behind ten connections. The TTL is longer for very many instances, which
-   * limits the renewals a second.
+   * Returns a shape with one service and ten connections. The TTL grows with very large instance
+   * counts, to cap the renewal rate.
    */
   public static RegistryShape oneService(int instances, int watchers) {
     int ttlSeconds = Math.max(10, instances * Renewals.PER_TTL / MAX_RENEWALS_PER_SECOND);
@@ -66,7 +72,7 @@ public record RegistryShape(
   }
 
   /**
-   * Returns up to 100 services, each with a connection for its watchers, and a client for each
+   * Returns a shape with up to 100 services, one watch connection per service, and one client per
    * member. The leases outlast a measurement.
    */
   public static RegistryShape manyServices(int instances, int watchers, int members) {
@@ -76,7 +82,10 @@ public record RegistryShape(
         instances, services, watchers, members, Style.UNRENEWED, 600, prefix, 0, services, 100);
   }
 
-  /** Returns clients that each have a few instances and watchers, below the catalogue's prefix. */
+  /**
+   * Returns a shape in which each client has a few instances and watchers, under the catalog's
+   * prefix.
+   */
   public static RegistryShape quiet(int instances, int watchers, int clients, Style style) {
     int services = Math.min(instances, Math.max(1, watchers / WATCHERS_PER_SERVICE));
     return new RegistryShape(
@@ -84,17 +93,17 @@ public record RegistryShape(
   }
 
   /**
-   * Returns Java clients with ten instances and a watcher each. A service has 40 instances and four
-   * watchers, and the values are records that the catalogue decodes.
+   * Returns a shape with Java clients that each have ten instances and one watcher. Each service
+   * has 40 instances and four watchers, and the values are records that the catalog decodes.
    */
   public static RegistryShape production(int instances) {
     return production(instances, 10, 1);
   }
 
   /**
-   * Returns the instances and watchers of {@link #production} on hosts, which have 200 instances
-   * and one client each. The members then spend their time on the store, and not on connections.
-   * For the same reason very many instances get a longer TTL.
+   * Like {@link #production(int)}, but with one client per host of 200 instances, so that the
+   * members spend their time on the store rather than on connections. For the same reason, the TTL
+   * grows with very large instance counts.
    */
   public static RegistryShape productionOnHosts(int instances) {
     RegistryShape shape = production(instances, 200, 1);
@@ -103,8 +112,8 @@ public record RegistryShape(
   }
 
   /**
-   * Returns the clients and instances of {@link #production}, but each client watches five
-   * services. The leases outlast a measurement without a renewal.
+   * Like {@link #production(int)}, but each client watches five services. The leases outlast a
+   * measurement without being renewed.
    */
   public static RegistryShape fleet(int instances) {
     return production(instances, 10, Programs.SERVICES).withTtl(3_600);
@@ -126,7 +135,10 @@ public record RegistryShape(
         256);
   }
 
-  /** Returns a quota of which the instances take about a third, and that history fills soon. */
+  /**
+   * Returns a quota that history fills quickly, because the instances alone use about a third of
+   * it.
+   */
   public long smallQuotaBytes() {
     return Math.max(2 << 20, 7L * instances * valueBytes / 2);
   }
@@ -135,7 +147,7 @@ public record RegistryShape(
     return valueBytes == RECORD_BYTES;
   }
 
-  /** Returns this shape with other leases. */
+  /** Returns this shape with a different lease TTL. */
   public RegistryShape withTtl(int seconds) {
     return with(style, seconds);
   }

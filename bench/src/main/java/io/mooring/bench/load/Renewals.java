@@ -21,7 +21,10 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the leases of a {@link Registry} alive in one of the {@link Style}s, on its event loop. */
+/**
+ * Keeps the leases of a {@link Registry} alive in the given {@link Style}. Runs on the registry's
+ * event loop.
+ */
 final class Renewals {
 
   static final int PER_TTL = 3;
@@ -29,8 +32,8 @@ final class Renewals {
   private static final String PATH = "/etcdserverpb.Lease/LeaseKeepAlive";
 
   /**
-   * The Go client pauses for 500 ms after each tick, and wakes a little late. So a renewal that was
-   * answered promptly is due again at the tenth tick of a TTL of 15 s, and not at the eleventh.
+   * The Go client sleeps for 500 ms after each tick, and wakes slightly late. With a 15 s TTL, a
+   * promptly confirmed renewal is therefore due again on the tenth tick, not the eleventh.
    */
   private static final long GO_TICK_NS = MILLISECONDS.toNanos(501);
 
@@ -49,10 +52,10 @@ final class Renewals {
   private final SplittableRandom phases = new SplittableRandom(1);
   private final long createdNs = System.nanoTime();
 
-  /** Leases that an earlier registry has left to lapse have other ids. */
+  /** Random, to avoid the IDs of leases that an earlier registry left to expire. */
   private final long firstLease = new SplittableRandom().nextLong(1, 1L << 62);
 
-  // By instance.
+  // Indexed by instance.
   private final long[] leases;
   private final long[] sentNs;
   private final @Nullable Future<?>[] timers;
@@ -62,10 +65,10 @@ final class Renewals {
   private boolean stopped;
 
   /**
-   * Creates renewals for instances that have no leases yet.
+   * Creates the renewal state for instances that have no leases yet.
    *
-   * @param links at which the instances take turns
-   * @param lost takes an instance whose renewal was answered with the end of its lease
+   * @param links the links, to which instances are assigned round-robin
+   * @param lost receives each instance whose renewal response says that its lease has expired
    */
   Renewals(EventLoop loop, RegistryShape shape, List<Link> links, IntConsumer lost) {
     this.loop = loop;
@@ -83,7 +86,7 @@ final class Renewals {
     }
   }
 
-  /** Returns how many renewals have succeeded so far. Any thread. */
+  /** Returns how many renewals have succeeded so far. May be called from any thread. */
   long answered() {
     return answered.sum();
   }
@@ -92,18 +95,21 @@ final class Renewals {
     return leases[instance];
   }
 
-  /** Returns when the lease of an instance ends without a further renewal. */
+  /** Returns when an instance's lease expires if it is not renewed again. */
   long deadlineNs(int instance) {
     return sentNs[instance] + ttlNs;
   }
 
-  /** Chooses the id of an instance's next lease. The remainder of an id names its instance. */
+  /**
+   * Assigns an instance's next lease ID. An ID's offset from {@link #firstLease}, modulo the number
+   * of instances, identifies its instance.
+   */
   long nextLease(int instance) {
     leases[instance] += leases[instance] == 0 ? firstLease + instance : leases.length;
     return leases[instance];
   }
 
-  /** Renews a lease that has just been granted. */
+  /** Starts renewing a lease that has just been granted. */
   void keep(int instance) {
     kept.set(instance);
     long nowNs = System.nanoTime();
@@ -113,7 +119,7 @@ final class Renewals {
     }
   }
 
-  /** Leaves the lease of an instance to lapse. */
+  /** Stops renewing an instance's lease, leaving it to expire. */
   void drop(int instance) {
     kept.clear(instance);
     cancelTimer(instance);
@@ -151,7 +157,10 @@ final class Renewals {
     var unused = loop.schedule(this::sendBatch, BATCH_MS, MILLISECONDS);
   }
 
-  /** A Go client's ticks at which nothing is due cost nothing here. */
+  /**
+   * Schedules a renewal. For a Go client the time is rounded up to its next tick, so ticks with
+   * nothing due need no timer.
+   */
   private void renewAt(int instance, long dueNs) {
     long untilTickNs =
         style == Style.GO ? Math.floorMod(stream(instance).phaseNs - dueNs, GO_TICK_NS) : 0;
@@ -163,8 +172,8 @@ final class Renewals {
   private void renew(int instance) {
     Stream stream = stream(instance);
     stream.send(instance);
-    loop.execute(stream.link::flush); // after the client's other renewals of this tick
-    // Both clients repeat a renewal that has no answer.
+    loop.execute(stream.link::flush); // after this client's other renewals in the same tick
+    // Both client libraries resend a renewal that gets no response.
     renewAt(instance, System.nanoTime() + (style == Style.GO ? 1 : JAVA_RESEND_NS));
   }
 
@@ -179,7 +188,9 @@ final class Renewals {
     return streams.get(instance % streams.size());
   }
 
-  /** A stream that opens when it is needed; for a Java client, anew for each renewal. */
+  /**
+   * A keepalive stream that is opened on demand. A Java client opens a new one for each renewal.
+   */
   private final class Stream implements Replies {
     final Link link;
     final long phaseNs;

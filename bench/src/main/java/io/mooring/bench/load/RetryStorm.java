@@ -21,8 +21,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts that arrive at a given rate, however many are under way. One without an answer after a
- * second is cancelled and sent again, twice. Each event loop of the connector has an instance.
+ * Sends puts at a given rate, regardless of how many are in flight. A put that gets no response
+ * within a second is canceled and retried, up to twice. There is one instance per event loop of the
+ * connector.
  */
 public final class RetryStorm {
 
@@ -31,9 +32,9 @@ public final class RetryStorm {
   private static final int TICK_MS = 4;
 
   /**
-   * Of new puts, and of timeouts; the rest stays due. A tick without a bound would keep the loop
-   * from reading, so that answered puts time out, and their retries make the next tick longer
-   * still.
+   * Limits the new puts, and separately the timeouts, that one tick handles; the rest stay due. An
+   * unbounded tick would keep the event loop from reading responses, so completed puts would time
+   * out, and their retries would make the next tick even longer.
    */
   private static final int MAX_PER_TICK = 1_000;
 
@@ -44,7 +45,7 @@ public final class RetryStorm {
   private final ByteBuf request = Unpooled.buffer();
   private final SplittableRandom random;
 
-  /** In the order of their timeouts. */
+  /** Attempts from the last second, in timeout order. */
   private final ArrayDeque<Put> sent = new ArrayDeque<>();
 
   private final double[] rates;
@@ -55,7 +56,10 @@ public final class RetryStorm {
   private int second = -1;
   private Pacer arrivals = Pacer.even(0, 0, 0);
 
-  /** The attempts of each second: all, those that succeeded in it, and those of it that did not. */
+  /**
+   * Attempt counts, indexed by second. {@code succeeded} counts an attempt in the second in which
+   * it completed; {@code sent} and {@code failed} count it in the second in which it was sent.
+   */
   @SuppressWarnings("ArrayRecordComponent") // counters
   public record Outcome(long[] sent, long[] succeeded, long[] failed) {
     private Outcome plus(Outcome other) {
@@ -88,10 +92,10 @@ public final class RetryStorm {
   }
 
   /**
-   * Runs for one second at each rate, and waits for the end.
+   * Runs for one second at each rate, and blocks until finished.
    *
-   * @param write has one operation, which is a single call
-   * @param retriesRefused whether a refused put is sent again, too, when its second is over
+   * @param write a mix with one operation, which must be a single call
+   * @param retriesRefused whether to also retry a rejected put, one second after it was sent
    */
   public static Outcome run(
       Connector connector,
@@ -138,7 +142,7 @@ public final class RetryStorm {
       sent.remove().timeOut(nowNs);
     }
     if (secondOf(nowNs) != second) {
-      // Drops the arrivals that could not be sent, which would prolong the overload.
+      // Drop the arrivals that could not be sent, since they would prolong the overload.
       second = secondOf(nowNs);
       arrivals = Pacer.even(rates[second], second * SECOND_NS, SECOND_NS);
     }

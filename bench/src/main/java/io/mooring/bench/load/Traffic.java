@@ -21,9 +21,10 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Open-loop requests from the clients of a {@link Registry}. Arrivals form a Poisson process, and
- * latency counts from the scheduled time, so a slow server cannot slow down its own load. Failed
- * requests are retried. It runs on the registry's event loop; public methods are for any thread.
+ * Sends open-loop requests from the clients of a {@link Registry}. Arrivals form a Poisson process,
+ * and latency is measured from the scheduled time, so a slow server cannot reduce its own load.
+ * Failed requests are retried. It runs on the registry's event loop; the public methods may be
+ * called from any thread.
  */
 public final class Traffic {
 
@@ -34,7 +35,7 @@ public final class Traffic {
     REPLACE(3),
     RENEW(80);
 
-    /** Its share of all requests. */
+    /** This kind's share of all requests. */
     public final int percent;
 
     Request(int percent) {
@@ -55,7 +56,7 @@ public final class Traffic {
   private int inFlight;
   private boolean stopped;
 
-  /** Takes a registry whose instances have registered. */
+  /** The registry's instances must have registered before {@link #start} is called. */
   public Traffic(Registry registry) {
     this.registry = registry;
     this.loop = registry.loop;
@@ -141,7 +142,7 @@ public final class Traffic {
         loop);
   }
 
-  /** Moves the clients that started on a member back to it, one by one over some seconds. */
+  /** Moves the clients that started on a member back to it, spread evenly over {@code seconds}. */
   public void returnClients(int member, int members, double seconds) {
     for (int i = member; i < streams.size(); i += members) {
       Link link = streams.get(i).link;

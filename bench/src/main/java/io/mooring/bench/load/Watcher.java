@@ -17,13 +17,12 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that watches one or more prefixes on a stream of its own. When it loses its connection,
- * it watches on from the revision after the last that it saw, on the next server, until its link is
- * closed.
+ * A client that watches one or more prefixes on its own stream. If the connection is lost, it
+ * resumes on the next server after the last revision it saw, until its link is closed.
  *
- * <p>Values have the number of a change in decimal digits, usually at their start; a value without
- * one is no change. Replies are read by hand: with a thousand watchers, message objects would make
- * the load generator slower than the servers.
+ * <p>Each value contains a decimal change number, usually at the start; a value without one does
+ * not count as a change. Responses are parsed by hand, because with a thousand watchers, message
+ * objects would make the load generator slower than the servers.
  */
 final class Watcher implements Replies {
 
@@ -36,17 +35,20 @@ final class Watcher implements Replies {
   private static final int MOD_REVISION = 3 << 3;
   private static final int VALUE = 5 << 3 | Protobuf.BYTES;
 
-  /** Receives what a watcher sees, on its event loop. */
+  /** Receives a watcher's events, on its event loop. */
   interface Observer {
-    /** Returns the bytes of a value that come before the number of its change. */
+    /** Returns the offset of the change number within a value. */
     default int numberOffset() {
       return 0;
     }
 
-    /** The watcher has a change that it did not have before. */
+    /** Called the first time that the watcher receives a change. */
     void changed(int change);
 
-    /** A key was deleted; the number is what follows the prefix in it, up to a hyphen. */
+    /**
+     * Called when a key is deleted. {@code number} is the part of the key after the prefix, up to
+     * any hyphen.
+     */
     default void deleted(int number) {}
   }
 
@@ -70,16 +72,16 @@ final class Watcher implements Replies {
 
   private final Link link;
 
-  /** The id of a watch is its index. */
+  /** Indexed by watch ID. */
   private final List<Watch> watches = new ArrayList<>(1);
 
   private long eventCount;
 
   /**
-   * Creates a watcher that does not watch yet.
+   * Creates a watcher without starting it.
    *
-   * @param prefix the keys to watch; it must end with a slash
-   * @param observer null if the values are not numbered, so that events are only counted
+   * @param prefix the prefix to watch, which must end with a slash
+   * @param observer null if the values are not numbered, in which case events are only counted
    */
   Watcher(Link link, String prefix, @Nullable Observer observer) {
     this.link = link;
@@ -91,20 +93,21 @@ final class Watcher implements Replies {
     watches.add(new Watch(from, to, observer));
   }
 
-  /** Adds a watch to the stream, before the start. */
+  /** Adds a watch to the stream. Must be called before the watcher starts. */
   void add(String prefix, @Nullable Observer observer) {
     watches.add(new Watch(ByteString.copyFromUtf8(prefix), endOf(prefix), observer));
   }
 
-  /** Returns the end of the range of a prefix that ends with a slash. */
+  /** Returns the range end for a prefix that ends with a slash. */
   static ByteString endOf(String prefix) {
     return ByteString.copyFromUtf8(prefix.substring(0, prefix.length() - 1) + '0');
   }
 
   /**
-   * Starts watchers on their event loop. Completes when the server has accepted all of them.
+   * Starts watchers on their event loop. The future completes when the server has accepted all of
+   * them.
    *
-   * @param revision of the first event; 0 for the next change
+   * @param revision the start revision; 0 to start at the next change
    */
   static CompletableFuture<Void> startAll(List<Watcher> watchers, Executor loop, long revision) {
     loop.execute(
@@ -122,7 +125,7 @@ final class Watcher implements Replies {
     return eventCount;
   }
 
-  /** Opens the stream, as soon as there is a connection. */
+  /** Opens the stream, retrying until there is a connection. */
   private void start() {
     @Nullable Connection connection = link.usable();
     if (connection == null) {
@@ -137,7 +140,7 @@ final class Watcher implements Replies {
               .setKey(watch.from)
               .setRangeEnd(watch.to)
               .setStartRevision(watch.nextRevision)
-              .setWatchId(id) // 0 leaves it to the server, which begins with 0
+              .setWatchId(id) // 0 lets the server choose, and its first ID is 0
               .build();
       WatchRequest request = WatchRequest.newBuilder().setCreateRequest(create).build();
       stream.send(Unpooled.wrappedBuffer(request.toByteArray()), false);
@@ -149,7 +152,7 @@ final class Watcher implements Replies {
     long id =
         watches.size() == 1 ? 0 : Protobuf.number(message, WatchResponse.WATCH_ID_FIELD_NUMBER);
     if (id < 0) {
-      return; // a refusal: the watch is never accepted, or misses its events
+      return; // rejected: the watch is never accepted, or its events count as missed
     }
     Watch watch = watches.get((int) id);
     if (watch.nextRevision == 0) {
@@ -190,7 +193,10 @@ final class Watcher implements Replies {
     }
   }
 
-  /** Returns the number at the start of the value, or in a deleted key; −1 if there is none. */
+  /**
+   * Parses a key-value pair. Returns the change number in its value or, for a delete, the number in
+   * its key; -1 if there is none.
+   */
   private static int keyValue(Watch watch, ByteBuf message, boolean deleted) {
     int end = Protobuf.endOfField(message);
     int change = -1;

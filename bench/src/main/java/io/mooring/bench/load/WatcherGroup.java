@@ -10,19 +10,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Watchers that all see the same numbered changes. They share connections, as the watches of one
- * process do, and belong to one event loop.
+ * Watchers that all receive the same numbered changes. They share connections, like the watches of
+ * one process, and are confined to one event loop.
  */
 final class WatcherGroup implements Watcher.Observer {
 
-  /** Receives each change that all watchers of the group have, on its event loop. */
+  /**
+   * Is notified, on the group's event loop, when all of the group's watchers have received a
+   * change.
+   */
   @FunctionalInterface
   interface Observer {
     /**
-     * Takes one change.
+     * Called once per change.
      *
-     * @param firstNs when the first watcher had it
-     * @param lastNs when the last watcher had it
+     * @param firstNs when the first watcher received it
+     * @param lastNs when the last watcher received it
      */
     void seenByAll(int change, long firstNs, long lastNs);
   }
@@ -32,18 +35,18 @@ final class WatcherGroup implements Watcher.Observer {
   private final List<Link> links = new ArrayList<>();
   private final List<Watcher> watchers = new ArrayList<>();
 
-  /** How many watchers have each change, by its number. */
+  /** The number of watchers that have received each change, indexed by change number. */
   private int[] views = new int[1 << 10];
 
-  /** When the first watcher had each change. */
+  /** When the first watcher received each change. */
   private long[] firstsNs = new long[views.length];
 
   private final AtomicLong events = new AtomicLong();
 
   /**
-   * Creates a group that does not watch yet.
+   * Creates a group without starting it.
    *
-   * @param connections how many connections the watchers share
+   * @param connections the number of connections that the watchers share
    */
   WatcherGroup(
       Connector connector,
@@ -68,16 +71,16 @@ final class WatcherGroup implements Watcher.Observer {
     return Watcher.startAll(watchers, loop, 0);
   }
 
-  /** Returns the events that all watchers together have received so far; for any thread. */
+  /** Returns the total number of events received so far. May be called from any thread. */
   long events() {
     return events.get();
   }
 
   /**
-   * Returns how many events the watchers lack of some changes.
+   * Returns the number of undelivered events for a range of changes.
    *
-   * @param first the number of the first change
-   * @param end the number behind the last
+   * @param first the first change number
+   * @param end the change number after the last
    */
   CompletableFuture<Long> missing(int first, int end) {
     return CompletableFuture.supplyAsync(
@@ -91,7 +94,7 @@ final class WatcherGroup implements Watcher.Observer {
         loop);
   }
 
-  /** Ends all watchers and closes their connections. */
+  /** Stops all watchers and closes their connections. */
   void close() {
     loop.execute(() -> links.forEach(Link::close));
   }

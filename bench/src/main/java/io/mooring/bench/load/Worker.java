@@ -19,15 +19,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The simulated clients of one event loop. Each has at most one operation under way.
+ * The simulated clients of one event loop. Each has at most one operation in flight.
  *
- * <p>In a closed loop, a client starts its next operation as soon as the last one has ended. With a
- * fixed rate, operations have intended start times. If all clients are busy then, the operation
- * starts as soon as one is free, and its latency still counts from the intended start. A server
- * that stops for a second thus shows a second of bad latencies, as its users would see it, and not
- * one slow request for each client.
+ * <p>In a closed loop, a client starts its next operation as soon as the previous one completes. At
+ * a fixed rate, each operation has a scheduled start time. If all clients are busy at that time, it
+ * starts as soon as one is free, but its latency is still measured from the scheduled time. This
+ * avoids coordinated omission: a server that stalls for a second shows a full second of high
+ * latencies, as its users would see, rather than one slow request per client.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // timers and callbacks, which nobody awaits
+@SuppressWarnings("FutureReturnValueIgnored") // fire-and-forget timers and callbacks
 final class Worker {
 
   private static final long LONGEST_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
@@ -42,7 +42,7 @@ final class Worker {
   private final AtomicLong progress = new AtomicLong();
   private @Nullable Phase phase;
 
-  /** One stretch of load. */
+  /** One period of load, with a single mix and rate. */
   private static final class Phase {
     final Mix mix;
     final boolean hasFixedRate;
@@ -76,7 +76,7 @@ final class Worker {
     return Waits.all(links.stream().map(Link::connect).toList());
   }
 
-  /** Runs one phase. The future completes when every reply has arrived or is given up. */
+  /** Runs one phase. The future completes when every response has arrived or timed out. */
   CompletableFuture<Recorder> run(Mix mix, double ratePerSecond, long startNs, long endNs) {
     Phase next = new Phase(mix, ratePerSecond, startNs, endNs);
     loop.execute(
@@ -102,7 +102,7 @@ final class Worker {
     loop.execute(() -> IntStream.range(0, links.size()).forEach(i -> links.get(i).moveTo(i)));
   }
 
-  /** Ends the phase before its time. */
+  /** Ends the phase early. */
   void stop() {
     loop.execute(
         () -> {
@@ -112,7 +112,10 @@ final class Worker {
         });
   }
 
-  /** Returns the operations that have succeeded in this phase so far; for any thread. */
+  /**
+   * Returns the number of operations that have succeeded in this phase. May be called from any
+   * thread.
+   */
   long succeededSoFar() {
     return progress.get();
   }
@@ -125,7 +128,7 @@ final class Worker {
         });
   }
 
-  /** Starts the operations that are due, as long as clients are free. */
+  /** Starts the operations that are due, as long as there are idle clients. */
   private void startDue(Phase now) {
     while (!idle.isEmpty() && now.arrivals.isDue(System.nanoTime())) {
       idle.remove().begin(now, now.arrivals.take());
@@ -163,7 +166,6 @@ final class Worker {
     }
   }
 
-  /** One simulated client. */
   private final class Client implements Replies {
     private final Link link;
     private final Exchange exchange;
@@ -278,7 +280,7 @@ final class Worker {
       }
     }
 
-    /** Counts a failure and pauses, so that a server that refuses everything is not flooded. */
+    /** Records a failure and backs off, to avoid flooding a server that rejects everything. */
     private void failed(Phase now, String reason) {
       now.recorder.failed(reason);
       loop.schedule(
@@ -305,7 +307,7 @@ final class Worker {
       }
     }
 
-    /** Takes the replies of the stream that stays open from one operation to the next. */
+    /** Receives the responses on the stream that stays open between operations. */
     private final class SharedReplies implements Replies {
       @Override
       public void message(ByteBuf message) {

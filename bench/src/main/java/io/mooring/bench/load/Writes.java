@@ -14,7 +14,7 @@ import io.mooring.api.mvccpb.KeyValue;
 import io.netty.buffer.ByteBuf;
 import java.util.function.LongToIntFunction;
 
-/** Operations that write keys. A reply must have a revision, without which nothing was written. */
+/** Write operations. A response must have a revision; without one, nothing was written. */
 final class Writes {
 
   private static final String PUT = "/etcdserverpb.KV/Put";
@@ -43,9 +43,10 @@ final class Writes {
   }
 
   /**
-   * Writes a transaction that puts the keys of an order from a position on, as many as fit.
+   * Encodes a transaction that puts as many keys as fit, starting at position {@code first} in the
+   * load order.
    *
-   * @return the position after the last of them
+   * @return the position after the last key
    */
   static int putMany(ByteBuf out, KeySpace space, LoadOrder order, int first) {
     int position = first;
@@ -59,7 +60,7 @@ final class Writes {
     return position;
   }
 
-  /** Returns the revision in the header of any reply; 0 when it has none. */
+  /** Returns the revision in any response's header; 0 if it has none. */
   static long revision(ByteBuf reply) {
     return Protobuf.nestedNumber(reply, 1, ResponseHeader.REVISION_FIELD_NUMBER);
   }
@@ -79,7 +80,7 @@ final class Writes {
     }
   }
 
-  /** A new value for a random key. */
+  /** Puts a new value for a random key. */
   record Put(KeySpace space, LongToIntFunction keys) implements Write {
     Put(KeySpace space) {
       this(space, space.distribution().chooser(space.count()));
@@ -96,9 +97,11 @@ final class Writes {
     }
   }
 
-  /** A transaction that gives a random key a new value if its version is above 0. */
+  /**
+   * Puts a new value for a random key, in a transaction that requires its version to be above 0.
+   */
   record CompareAndPut(Put put) implements Write {
-    /** Of the fields for the comparison's result and version. */
+    /** Encoded size of the comparison's result and version fields. */
     private static final int CONDITION_BYTES = 4;
 
     @Override
@@ -125,9 +128,9 @@ final class Writes {
     }
   }
 
-  /** The put of a new key, and its deletion. Every client has keys of its own. */
+  /** Puts a new key and deletes it. Each client uses its own key. */
   record PutAndDelete(KeySpace space) implements Write {
-    /** Above the numbers of all other keys. */
+    /** Higher than the number of any other key. */
     private static final int FIRST_KEY = 2_000_000_000;
 
     @Override
@@ -162,9 +165,9 @@ final class Writes {
   }
 
   /**
-   * A counter that many clients change: a read, and a transaction that writes only if the counter
-   * is still the one that was read. The operation repeats both until it succeeds, and its latency
-   * includes all attempts.
+   * Updates a contended counter with compare-and-swap: a read, followed by a transaction that
+   * writes only if the counter is unchanged. Both are retried until the transaction succeeds, and
+   * the latency includes all attempts.
    */
   record Increment() implements Write {
     static final String PREFIX = "bench-counter/";

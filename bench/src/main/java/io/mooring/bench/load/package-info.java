@@ -1,6 +1,8 @@
 /**
- * The load: which requests are sent, when, and what their replies must say. Each {@link
- * io.mooring.bench.load.Worker} belongs to one event loop and measures there without locks.
+ * The load generator: which requests are sent and when, and how their responses are verified. Start
+ * with {@link io.mooring.bench.load.Load} for request mixes, or {@link
+ * io.mooring.bench.load.Registry} for registry clients. Each {@link io.mooring.bench.load.Worker}
+ * is confined to one event loop, where it records measurements without locks.
  *
  * <p>Internal: not a supported API.
  */

@@ -14,12 +14,14 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
 /**
- * The options of a command line, still as texts. One option may be meant for several loads, each
- * with its own default, so every object that declares options is filled by itself.
+ * The options of a command line, as unparsed strings. One option may apply to several workloads,
+ * each with its own default, so every object that declares options is populated separately.
  */
 public final class Arguments {
 
-  /** Options that may have several values, one of them at a time, for a growth curve. */
+  /**
+   * Options that accept a list of values, to produce a growth curve. Only one may do so in a run.
+   */
   public static final List<String> GROWING =
       List.of(
           "--keys",
@@ -37,9 +39,9 @@ public final class Arguments {
   private final Map<String, Object> converted = new HashMap<>();
 
   /**
-   * Takes the options.
+   * Wraps the given options.
    *
-   * @param texts what was given for each option, by its name with the dashes
+   * @param texts the values given for each option, keyed by its name including the dashes
    */
   public Arguments(Map<String, List<String>> texts, Program program) {
     texts.forEach(
@@ -53,7 +55,7 @@ public final class Arguments {
     this.converters = new Converters(program);
   }
 
-  /** Returns these options, with texts for some that were not given. */
+  /** Returns a copy with default values added for the options that were not given. */
   public Arguments withDefaults(Map<String, String> defaults) {
     Map<String, List<String>> all = new LinkedHashMap<>(texts);
     defaults.forEach((name, text) -> all.putIfAbsent(name, List.of(text)));
@@ -65,15 +67,16 @@ public final class Arguments {
     return texts.keySet();
   }
 
-  /** Returns the options that an object declares with picocli's annotations. */
+  /** Returns the options that an object declares with picocli annotations. */
   public List<OptionSpec> declaredBy(Object annotated) {
     return model(annotated).options();
   }
 
   /**
-   * Sets the fields of those options that an object declares.
+   * Sets the option fields that an object declares.
    *
-   * @throws IllegalArgumentException names the option that is wrong, and what is allowed
+   * @throws IllegalArgumentException if a value is invalid; the message names the option and says
+   *     what is allowed
    */
   public void applyTo(Object annotated) {
     CommandLine parser = new CommandLine(model(annotated));
@@ -83,7 +86,7 @@ public final class Arguments {
       String name = option.longestName();
       texts.getOrDefault(name, List.of()).forEach(text -> words.add(name + "=" + text));
     }
-    words.removeIf(word -> word.matches("--rate=[+-]?0+")); // 0 stands for the default
+    words.removeIf(word -> word.matches("--rate=[+-]?0+")); // 0 means the default
     try {
       for (OptionSpec option : parser.parseArgs(words.toArray(String[]::new)).matchedOptions()) {
         converted.put(option.longestName(), option.getValue());
@@ -115,7 +118,10 @@ public final class Arguments {
     return lists.isEmpty() ? null : lists.get(0);
   }
 
-  /** Returns the options for each value of the {@link #growing} one; without it, just these. */
+  /**
+   * Returns one set of options per value of the {@link #growing} option, or just this set if there
+   * is no such option.
+   */
   public List<Arguments> steps() {
     @Nullable String name = growing();
     if (name == null) {

@@ -4,7 +4,7 @@ import io.mooring.bench.load.Distribution;
 import io.mooring.bench.support.Text;
 import picocli.CommandLine.Option;
 
-/** The simulated clients that send the operations of a load. */
+/** Options for the simulated clients that send a workload's operations. */
 public final class ClientOptions {
 
   @Option(
@@ -26,7 +26,7 @@ public final class ClientOptions {
     return distribution;
   }
 
-  /** Describes the clients within a sentence of a report. */
+  /** Describes the clients, as a phrase for the report. */
   public String describe() {
     return Text.format(
         "%,d clients%s", count, distribution == Distribution.ZIPFIAN ? " (zipfian keys)" : "");

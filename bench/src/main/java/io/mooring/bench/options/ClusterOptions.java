@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The members of each target, and which of them get the requests. */
+/** Options for each target's cluster size, and for which members receive the requests. */
 public final class ClusterOptions {
 
   @Mixin private final MemberOptions members = new MemberOptions();
@@ -29,15 +29,18 @@ public final class ClusterOptions {
     return members;
   }
 
-  /** Returns the members of each cluster; of a running one, those that were named. */
+  /**
+   * Returns the number of members per cluster. For an external cluster, this is the number of
+   * {@code --endpoints}.
+   */
   public int size() {
     return Math.max(members.count(), run.endpoints().size());
   }
 
   /**
-   * Returns the members that get the requests. A single client uses the leader unless told
-   * otherwise: a write through a follower takes longer, so the outcome of an election would decide
-   * which of two clusters seems faster.
+   * Returns the members that receive the requests. A single client uses the leader by default: a
+   * write through a follower takes longer, so the outcome of an election would otherwise decide
+   * which of two clusters appears faster.
    */
   public Recipients recipients() {
     if (recipients != null) {
@@ -46,7 +49,7 @@ public final class ClusterOptions {
     return clients.count() == 1 && members.count() > 1 ? Recipients.LEADER : Recipients.ALL;
   }
 
-  /** Returns a sentence for a report, with a blank before it; empty for a single member. */
+  /** Returns a sentence for the report, with a leading space; empty for a single member. */
   public String describe() {
     return recipients().describe(size());
   }

@@ -5,7 +5,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** How often the benchmark compacts the servers that it has started. */
+/** The option for how often the benchmark compacts the servers that it started. */
 public final class CompactionOptions {
   private static final double USUAL_SECONDS = 4;
 
@@ -22,15 +22,15 @@ public final class CompactionOptions {
     this.store = store;
   }
 
-  /** Returns the period; 0 for no compaction. */
+  /** Returns the compaction interval; 0 if compaction is off. */
   public double seconds() {
     if (!run.endpoints().isEmpty()) {
-      return 0; // its history belongs to its users, and the targets beside it get the same load
+      return 0; // never compact a user's cluster, and treat the other targets alike
     }
     return Objects.requireNonNullElse(seconds, store.versions() > 1 ? 0 : USUAL_SECONDS);
   }
 
-  /** Returns a sentence for a report, with a blank before it. */
+  /** Returns a sentence for the report, with a leading space. */
   public String describe() {
     return seconds() == 0
         ? " Compaction is off."

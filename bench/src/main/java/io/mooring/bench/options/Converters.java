@@ -16,9 +16,9 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * The types of options, with their ranges. A name has the same type in every load that declares it.
- * Each refuses a text with an {@link IllegalArgumentException} that says what is allowed; {@link
- * Arguments} adds the option's name.
+ * The types and valid ranges of options. An option has the same type in every workload that
+ * declares it. A converter rejects a value with an {@link IllegalArgumentException} that says what
+ * is allowed, and {@link Arguments} adds the option's name.
  */
 final class Converters {
 
@@ -29,7 +29,10 @@ final class Converters {
   private static final EngineOption<Long> QUOTA =
       EngineOption.bytes("quota", "", 8 << 20, 1L << 40);
 
-  /** No lambda may implement picocli's old interfaces: Java 17 crashes when it archives one. */
+  /**
+   * Must not be a lambda: Java 17 crashes when it archives a lambda that implements one of
+   * picocli's old interfaces.
+   */
   private record Type(String label, Function<String, ?> parser) implements ITypeConverter<Object> {
     @Override
     public Object convert(String text) {
@@ -43,7 +46,7 @@ final class Converters {
     this.program = program;
   }
 
-  /** Returns a declared option with its converter, and with its label for the help. */
+  /** Returns a copy of an option with its converter and its parameter label for the help. */
   OptionSpec typed(OptionSpec option) {
     OptionSpec.Builder typed = option.toBuilder();
     @Nullable Type type = typeOf(option);
@@ -53,7 +56,7 @@ final class Converters {
     return typed.build();
   }
 
-  /** Returns null for a flag or a plain text. */
+  /** Returns an option's type, or null for a boolean flag or a plain string. */
   private @Nullable Type typeOf(OptionSpec option) {
     Class<?> declared = option.auxiliaryTypes()[0];
     if (declared.isEnum()) {
@@ -99,12 +102,12 @@ final class Converters {
         return number;
       }
     } catch (NumberFormatException e) {
-      // Refused below, like a number out of its range.
+      // Rejected below, with the same message as an out-of-range number.
     }
     throw new IllegalArgumentException("must be an integer from %s to %s".formatted(least, most));
   }
 
-  /** Finds the constant of an enum by its name in lower case. */
+  /** Finds an enum constant by its lowercase name. */
   private static <T> T constant(Class<T> type, String text) {
     List<String> words = new ArrayList<>();
     for (T constant : type.getEnumConstants()) {
@@ -139,7 +142,7 @@ final class Converters {
     return time.toNanos();
   }
 
-  /** A file that can be read. */
+  /** Parses the path of a readable file. */
   private static Path input(String text) {
     Path file = Path.of(text);
     if (!Files.isReadable(file) || Files.isDirectory(file)) {
@@ -155,7 +158,7 @@ final class Converters {
     return Files.exists(file) ? "permission denied" : "no such file";
   }
 
-  /** A file that can be created. */
+  /** Parses the path of a file whose directory is writable. */
   private static Path output(String text) {
     Path file = Path.of(text);
     @Nullable Path directory = file.toAbsolutePath().getParent();
@@ -166,7 +169,7 @@ final class Converters {
     return file;
   }
 
-  /** A directory in which files can be created. */
+  /** Parses the path of a writable directory. */
   private static Path directory(String text) {
     Path directory = Path.of(text);
     if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
@@ -175,7 +178,9 @@ final class Converters {
     return directory.toAbsolutePath();
   }
 
-  /** The program of etcd: {@code etcd} for that on the PATH, or {@code etcd=FILE}. */
+  /**
+   * Resolves the etcd executable: {@code etcd} searches the PATH, and {@code etcd=FILE} names it.
+   */
   private static Path etcd(String text) {
     if (!text.equals("etcd") && !text.startsWith("etcd=")) {
       throw new IllegalArgumentException("must be etcd or etcd=/path/to/etcd");

@@ -8,17 +8,17 @@ import java.util.Locale;
 /**
  * An entry of {@code --engines}, such as {@code rocksdb:compression=zstd:background-jobs=4}.
  *
- * @param settings options of the engine for this target alone, each {@code NAME=VALUE}
+ * @param settings engine options for this target only, each as {@code NAME=VALUE}
  */
 public record EngineChoice(String engine, List<String> settings) {
 
-  /** The engine of a member that is not told otherwise. */
+  /** A member's default storage engine. */
   public static final String DEFAULT_ENGINE = "lmdb";
 
-  /** Reads an entry. Whether the engine and its options exist is not checked here. */
+  /** Parses an entry, without checking that the engine and its options exist. */
   public static EngineChoice parse(String text) {
     String[] parts = text.split(":", 2);
-    // A value may have colons, too.
+    // Split only before NAME=, because a value may also contain colons.
     List<String> settings =
         parts.length == 1 ? List.of() : List.of(parts[1].split(":(?=[\\w-]+=)", -1));
     if (!settings.stream().allMatch(setting -> setting.matches("[\\w-]+=.+"))) {
@@ -36,7 +36,10 @@ public record EngineChoice(String engine, List<String> settings) {
         : engine + ":" + String.join(":", settings.stream().map(Secrets::hide).toList());
   }
 
-  /** Returns the values of a member's {@code --engine-option}. Its own come last, and so win. */
+  /**
+   * Returns the {@code --engine-option} values for this target's members. Its own settings come
+   * last, so they override the shared ones.
+   */
   public List<String> options(List<String> ofAllTargets) {
     List<String> options = new ArrayList<>(ofAllTargets);
     settings.forEach(setting -> options.add(engine + "." + setting));

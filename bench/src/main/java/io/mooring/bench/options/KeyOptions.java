@@ -9,10 +9,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The keys and values of a load. */
+/** Options for a workload's keys and values. */
 public final class KeyOptions {
 
-  /** The options that a backup replaces. */
+  /** The options that {@code --from} overrides. */
   public static final List<String> OF_GENERATED_DATA =
       List.of("--keys", "--values", "--value-size");
 
@@ -50,7 +50,7 @@ public final class KeyOptions {
     return backup != null;
   }
 
-  /** Returns the data. The first call reads or makes it. */
+  /** Returns the data set, which the first call reads or generates. */
   public Dataset data() {
     if (data == null) {
       data =

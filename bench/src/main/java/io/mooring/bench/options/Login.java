@@ -3,13 +3,19 @@ package io.mooring.bench.options;
 import io.mooring.bench.client.Connector.Credentials;
 import java.util.List;
 
-/** The options and variables for running servers, which all commands of the program share. */
+/**
+ * The TLS and authentication options and environment variables for connecting to an external
+ * server, which all {@code mooring} commands share.
+ */
 @FunctionalInterface
 public interface Login {
   List<String> USER_OPTIONS = List.of("--user", "--password");
   List<String> TLS_OPTIONS =
       List.of("--certs-dir", "--cacert", "--cert", "--key", "--insecure-skip-tls-verify");
 
-  /** Returns what they say. With the user, a terminal may ask for a password. */
+  /**
+   * Returns the configured credentials. If {@code withUser} is set, this may prompt for a password
+   * on the terminal.
+   */
   Credentials credentials(boolean withUser);
 }

@@ -3,7 +3,10 @@ package io.mooring.bench.options;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The size of the clusters that the benchmark starts. All loads of a run share them. */
+/**
+ * The option for the size of the clusters that the benchmark starts. All workloads of a run share
+ * those clusters.
+ */
 public final class MemberOptions {
 
   @Option(
@@ -15,7 +18,7 @@ public final class MemberOptions {
 
   private int usualCount = 1;
 
-  /** Raises the default, for a load that is meant for a cluster. */
+  /** Raises the default size, for a workload that is designed for a cluster. */
   public void prefer(int members) {
     usualCount = Math.max(usualCount, members);
   }
@@ -24,7 +27,7 @@ public final class MemberOptions {
     return count == null ? usualCount : count;
   }
 
-  /** Refuses a load that kills a member, unless a majority would be left. */
+  /** Rejects a workload that stops a member, unless a quorum would remain. */
   public void requireCluster(String load) {
     if (count() < 3) {
       throw new IllegalArgumentException(load + " requires a cluster; use --members 3");

@@ -11,16 +11,19 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What the benchmark borrows from the program around it, on whose modules it does not depend. */
+/**
+ * The facilities that the benchmark needs from the enclosing application, whose modules it does not
+ * depend on.
+ */
 public interface Program {
 
-  /** The commit of a program that was not built from a Git checkout. */
+  /** The value of {@link #commit} for a build that was not made from a Git checkout. */
   String UNKNOWN_COMMIT = "unknown";
 
   /** Returns the version of Mooring. */
   String version();
 
-  /** Returns the commit that the program was built from, or {@link #UNKNOWN_COMMIT}. */
+  /** Returns the commit that Mooring was built from, or {@link #UNKNOWN_COMMIT}. */
   String commit();
 
   /** Returns the command that starts a member, without flags. */
@@ -30,26 +33,29 @@ public interface Program {
   List<String> engines();
 
   /**
-   * Checks values of {@code --engine-option} as a member does, and throws its exception for a wrong
-   * one.
+   * Validates {@code --engine-option} values as a member does, and throws the same exception for an
+   * invalid one.
    *
-   * @return those that apply to the engine, by their names
+   * @return the options that apply to the engine, by name
    */
   Map<String, String> engineSettings(String engine, List<String> options);
 
-  /** Reads a duration as a member does, such as {@code 1m30s}; null if the text is none. */
+  /** Parses a duration such as {@code 1m30s} as a member does; returns null if it is invalid. */
   @Nullable Duration duration(String text);
 
   /**
-   * Passes on the keys that exist at the end of a backup, in order.
+   * Passes each key that exists at a backup's latest revision to {@code each}, in key order.
    *
-   * @throws IOException says why the file cannot be used
+   * @throws IOException if the file cannot be used; the message says why
    */
   void readBackup(Path file, Consumer<KeyValue> each) throws IOException;
 
-  /** Makes certificates for a member on loopback, and returns their place in the directory. */
+  /**
+   * Creates certificates for a member on loopback, and returns their location under {@code
+   * directory}.
+   */
   Path makeCertificates(Path directory);
 
-  /** Returns the page {@code /metrics} of a running server. */
+  /** Returns the {@code /metrics} output of a running server. */
   String readMetrics(Endpoint server, Credentials credentials) throws IOException;
 }

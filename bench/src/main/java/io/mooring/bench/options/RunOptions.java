@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of a whole run: its targets, the load generator, and the files that it writes. */
+/** Options for the whole run: its targets, the load generator and the output files. */
 public final class RunOptions {
 
   @Option(
@@ -61,7 +61,7 @@ public final class RunOptions {
       description = "Benchmark a running cluster. The keys written are deleted at the end")
   private List<Endpoint> endpoints = new ArrayList<>();
 
-  /** Two cores are best shared with one. */
+  /** On a two-core machine, which the members share, one thread works best. */
   @Option(
       names = "--threads",
       description = "Number of load generator threads [a quarter of the cores]")
@@ -83,7 +83,7 @@ public final class RunOptions {
   @Option(names = "--markdown", description = "Also write the report as Markdown to this file")
   private @Nullable Path markdown;
 
-  /** Returns the engines that were named; empty if none was. */
+  /** Returns the engines given with {@code --engines}; empty if there were none. */
   public List<EngineChoice> engines() {
     return engines;
   }
@@ -105,27 +105,30 @@ public final class RunOptions {
     return engineOptions;
   }
 
-  /** Returns the program of etcd to compare with, or null. */
+  /** Returns the etcd executable to compare with, or null. */
   public @Nullable Path etcd() {
     return etcd;
   }
 
-  /** Returns the server whose mix of operations is to be imitated, or null. */
+  /** Returns the server whose request mix should be imitated, or null. */
   public @Nullable Endpoint like() {
     return like;
   }
 
-  /** Returns the running members that are measured. */
+  /** Returns the members of the external cluster to measure, if any. */
   public List<Endpoint> endpoints() {
     return endpoints;
   }
 
-  /** Returns the number of event loops of the load generator. */
+  /** Returns the number of event loops in the load generator. */
   public int threads() {
     return threads;
   }
 
-  /** Unless one is named, chooses a place on a disk: in memory every sync would be free. */
+  /**
+   * Returns the directory for the members' data. The default is the temporary directory, or the
+   * working directory if the former is a RAM disk, where fsync would be free.
+   */
   public Path dataDirectory() {
     if (dataDirectory != null) {
       return dataDirectory;

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** What the store holds before a load. */
+/** Options for the data that is loaded into the store before a workload. */
 public final class StoreOptions {
 
   @Mixin private final KeyOptions keys;
@@ -30,9 +30,9 @@ public final class StoreOptions {
   private @Nullable Integer leases;
 
   /**
-   * Creates the defaults.
+   * Creates the options with their defaults.
    *
-   * @param backups reads the file of {@code --from}
+   * @param backups reads the {@code --from} file
    */
   public StoreOptions(Function<Path, Dataset> backups) {
     this.keys = new KeyOptions(backups);
@@ -54,12 +54,12 @@ public final class StoreOptions {
     return order;
   }
 
-  /** Returns the number of leases in a store that has so many clients. */
+  /** Returns the number of leases, which defaults to one per client. */
   public int leases(int clients) {
     return leases == null ? clients : leases;
   }
 
-  /** Returns the size of all keys and values with their history. */
+  /** Returns the total size of all keys and values, including their history. */
   public long totalBytes() {
     return data().totalBytes() * versions;
   }

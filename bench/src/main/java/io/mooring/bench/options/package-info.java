@@ -1,6 +1,7 @@
 /**
- * The options that the loads of {@code mooring bench} share, as mixins of picocli, and the code
- * that fills them from a command line. A load's own options are fields of its class.
+ * The options shared by the workloads of {@code mooring bench}, as picocli mixins, and the code
+ * that sets them from a command line. A workload's own options are fields of its class. Start with
+ * {@link Arguments}.
  *
  * <p>Internal: not a supported API.
  */

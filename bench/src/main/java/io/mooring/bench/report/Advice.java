@@ -10,31 +10,33 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What follows from the answers of a run.
+ * The recommendation that follows from a run's results.
  *
- * @param choice the engine whose setting is shown; the baseline unless the run has decided
+ * @param choice the engine whose configuration is shown; the baseline unless {@code decided}
  * @param decided whether the run has chosen an engine
  */
 public record Advice(Candidate choice, boolean decided, String text) {
 
-  /** An engine must carry so many times the user's rate. */
+  /** An engine must sustain this multiple of the user's request rate. */
   private static final int HEADROOM = 2;
 
   /**
-   * A target that is an engine.
+   * A target that is a Mooring storage engine.
    *
-   * @param settings its values of {@code --engine-option}, by their names
-   * @param isCurrent whether the user's members have it, as far as the benchmark knows
+   * @param settings its {@code --engine-option} values, by name
+   * @param isCurrent whether the user's members run it, as far as the benchmark knows
    */
   public record Candidate(
       String name, String engine, Map<String, String> settings, boolean isCurrent) {}
 
-  /** Advises nothing, since no answer is reliable. */
+  /** Returns advice without a recommendation, for a run with no reliable result. */
   static Advice none(Candidate baseline, List<Doubt> doubts) {
     return new Advice(baseline, false, "No recommendation from this run: " + causes(doubts));
   }
 
-  /** Adds what the advice leaves out, if any of the answers is void. */
+  /**
+   * Appends a note on the criteria that the advice leaves out because their results are unreliable.
+   */
   Advice excepting(List<Answer> answers, Doubts doubts) {
     List<String> subjects =
         answers.stream()
@@ -57,10 +59,10 @@ public record Advice(Candidate choice, boolean decided, String text) {
   }
 
   /**
-   * Advises by reliable answers.
+   * Makes a recommendation from the reliable results.
    *
    * @param measured the candidates that could hold the store
-   * @param heapMib what the engine {@code memory} needs for the data
+   * @param heapMib the heap that the {@code memory} engine needs for the data
    */
   static Advice of(
       List<Answer> answers, List<Candidate> measured, Candidate baseline, long heapMib) {
@@ -93,7 +95,7 @@ public record Advice(Candidate choice, boolean decided, String text) {
     return Ratio.of(rounds, needed, Need.SPEED).isShown();
   }
 
-  /** RAM costs more than disk, so disk only decides where RAM shows no difference. */
+  /** Chooses the cheapest engine. RAM costs more than disk, so disk usage is only a tiebreaker. */
   private static Advice cheapest(
       List<Answer> answers, List<Candidate> able, Candidate baseline, String ability) {
     List<Candidate> left = able;
@@ -131,7 +133,10 @@ public record Advice(Candidate choice, boolean decided, String text) {
     return (choice.isCurrent ? "Keep" : "Switch to") + " " + choice.name;
   }
 
-  /** Returns what stands before the {@link #setting}: steps only if there is a switch. */
+  /**
+   * Returns the text that introduces the {@link #setting}. It includes instructions only if the
+   * advice is to switch engines.
+   */
   String steps() {
     return decided && !choice.isCurrent
         ? "To switch, add this to each member's configuration file and restart the members one at a"
@@ -140,7 +145,7 @@ public record Advice(Candidate choice, boolean decided, String text) {
         : "Configuration for " + (decided ? "this engine:" : "the baseline:");
   }
 
-  /** Returns the lines for the configuration file of a member. */
+  /** Returns the lines for a member's configuration file. */
   String setting() {
     StringBuilder yaml = new StringBuilder("storage-engine: " + choice.engine + "\n");
     if (!choice.settings.isEmpty()) {

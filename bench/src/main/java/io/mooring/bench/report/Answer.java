@@ -6,19 +6,26 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Which engine meets a need best under one load.
+ * The ranking of the engines by one criterion under one workload.
  *
- * @param namesLoad whether other loads report the same metric, so that texts must name this one
+ * @param namesLoad whether other workloads report the same criterion, so that messages must name
+ *     this one
  * @param ranking the engines, from the best median to the worst
  */
 record Answer(Need need, String load, boolean namesLoad, Metric metric, List<String> ranking) {
 
   static final String NO_DIFFERENCE = "no significant difference";
 
-  /** A few megabytes are no reason to choose an engine, and a small store is mostly buffers. */
+  /**
+   * An engine that uses less than this is not worth replacing to save space: a few megabytes don't
+   * matter, and a small store is mostly buffers.
+   */
   private static final double SMALL_BYTES = 256 << 20;
 
-  /** Returns an answer for each load's speed and latency, and for the sizes under the last load. */
+  /**
+   * Returns the throughput and latency results of every workload, and the RAM and disk results of
+   * the last workload that measured them.
+   */
   static List<Answer> all(List<Section> sections, List<String> engines) {
     List<Answer> answers = new ArrayList<>();
     for (Section section : sections) {
@@ -50,17 +57,17 @@ record Answer(Need need, String load, boolean namesLoad, Metric metric, List<Str
         .toList();
   }
 
-  /** Names the best engine, and any target with a better bar. */
+  /** Names the best engine, and any non-candidate target that beat it. */
   String winner() {
     return behind().isEmpty() ? best() : best() + " (behind " + Text.join(behind(), "and") + ")";
   }
 
-  /** Adds the load to a text, if it would otherwise be ambiguous. */
+  /** Appends the workload's name to a text that would otherwise be ambiguous. */
   String withLoad(String text) {
     return namesLoad ? text + " under " + load : text;
   }
 
-  /** Returns how many times as good the best engine is as another. */
+  /** Returns the factor by which the best engine beats another. */
   Ratio leadOver(String other) {
     return Ratio.between(metric, best(), other);
   }
@@ -69,7 +76,7 @@ record Answer(Need need, String load, boolean namesLoad, Metric metric, List<Str
     return ranking.size() > 1 && leadOver(ranking.get(1)).isShown();
   }
 
-  /** Whether an engine is shown to be better than another, and that is worth a switch. */
+  /** Whether one engine is significantly better than another, in a way that justifies a switch. */
   boolean prefers(String one, String other) {
     return Ratio.between(metric, one, other).isShown()
         && !(need.isSize() && metric.median(other) < SMALL_BYTES);

@@ -1,8 +1,8 @@
 package io.mooring.bench.report;
 
 /**
- * What can void answers of a run; see {@link Doubts}. Each comes with a warning that has the
- * details.
+ * A reason why a run's results may be unreliable; see {@link Doubts}. Each comes with a warning
+ * that gives the details.
  */
 public enum Doubt {
   ONE_ROUND("only one round was run"),

@@ -4,20 +4,20 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What was wrong with a run. A doubt voids only the answers that it could overturn.
+ * The problems found in a run. Each makes only those results unreliable that it could overturn.
  *
- * @param rising the targets behind {@link Doubt#WARMING_UP}
+ * @param rising the targets that caused {@link Doubt#WARMING_UP}
  */
 public record Doubts(Set<Doubt> all, Set<String> rising) {
 
-  /** What an engine may still gain on another that has had the same warm-up. */
+  /** The largest factor by which an engine may still gain on another that had the same warm-up. */
   private static final double MOST_GAIN = 2;
 
   boolean spare(Answer answer) {
     return against(List.of(answer)).isEmpty();
   }
 
-  /** Returns the doubts that void any of the answers. */
+  /** Returns the problems that make any of these results unreliable. */
   List<Doubt> against(List<Answer> answers) {
     return all.stream()
         .filter(doubt -> answers.stream().anyMatch(answer -> voids(doubt, answer)))
@@ -36,7 +36,10 @@ public record Doubts(Set<Doubt> all, Set<String> rising) {
     };
   }
 
-  /** A leader that still rises still leads, and an engine that is far behind stays behind. */
+  /**
+   * Whether an engine that is still warming up could overtake the best one. More warm-up would only
+   * extend the best engine's lead, and an engine that is far behind cannot catch up.
+   */
   private boolean couldBeOvertaken(Answer answer) {
     return answer.ranking().stream()
         .skip(1)

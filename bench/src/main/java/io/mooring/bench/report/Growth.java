@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The results of one workload at several values of an option, such as the number of keys.
+ * The results of one workload for several values of an option, such as the number of keys.
  *
- * @param option its name, without dashes
+ * @param option the option's name, without the leading dashes
  * @param steps its values
- * @param sections the results, one for each step
+ * @param sections the results, one for each value
  */
 public record Growth(String option, List<Integer> steps, List<Section> sections) {
 
@@ -20,12 +20,15 @@ public record Growth(String option, List<Integer> steps, List<Section> sections)
     return Labels.of(sections.get(0).name()) + " by " + option;
   }
 
-  /** Says what was measured. */
+  /** Describes what was measured. */
   public String description() {
     return "Each step uses new members. First step: " + sections.get(0).description();
   }
 
-  /** Returns the quantities by their titles, each with a metric for every step, named after it. */
+  /**
+   * Returns the curves by metric title. Each curve has one metric per step, titled with that step's
+   * option value.
+   */
   public Map<String, List<Metric>> curves() {
     Map<String, List<Metric>> curves = new LinkedHashMap<>();
     for (int i = 0; i < steps.size(); i++) {

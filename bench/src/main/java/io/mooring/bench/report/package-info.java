@@ -1,6 +1,6 @@
 /**
- * The results and the pages made from them. Nothing here measures, so a page can be made from any
- * result.
+ * Benchmark results, the verdict and the report formats. Nothing here takes measurements, so a
+ * report can be rendered from any results. Start with {@link Report}.
  *
  * <p>Internal: not a supported API.
  */
