@@ -4,12 +4,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable list of consecutive changes in revision order. Windows share their memory: a commit
- * appends after the end of the newest window, and older windows never read that far.
+ * An immutable list of consecutive changes in revision order. Windows share their backing blocks: a
+ * commit appends past the end of the newest window, and older windows never read that far.
  *
  * <pre>
- *   blocks     [ block 0 | block 1 | ... | block k ]     each 1,024 changes
- *                     ▲ first                ▲ end       from here on: newer windows
+ *   blocks     [ block 0 | block 1 | ... | block k ]     1,024 changes each
+ *                     ▲ first                ▲ end       later slots belong to newer windows
  * </pre>
  *
  * <p>Readers may use any window that the apply thread has published through a volatile write.
@@ -30,30 +30,35 @@ public final class ChangeWindow<R extends HeapRow> {
     this.end = end;
   }
 
-  /** The window without changes. */
-  @SuppressWarnings("unchecked") // it holds no change of any type
+  /** Returns the empty window. */
+  @SuppressWarnings("unchecked") // the empty window contains no rows
   public static <R extends HeapRow> ChangeWindow<R> empty() {
     return (ChangeWindow<R>) EMPTY;
   }
 
-  /** Number of changes. */
   public int size() {
     return end - first;
   }
 
-  /** The change at a position; the oldest is at 0. */
+  /** Returns the change at a position, where 0 is the oldest. */
   @SuppressWarnings("unchecked") // an appender adds only rows of the window's type
   public R at(int position) {
     int slot = first + position;
     return (R) blocks[slot >>> BLOCK_BITS][slot & BLOCK_MASK];
   }
 
-  /** Main revision of the oldest change; {@link Long#MAX_VALUE} when the window is empty. */
+  /**
+   * Returns the main revision of the oldest change, or {@link Long#MAX_VALUE} if the window is
+   * empty.
+   */
   public long firstMain() {
     return first == end ? Long.MAX_VALUE : at(0).main;
   }
 
-  /** Position of the first change at or above a revision; {@link #size()} when all are below. */
+  /**
+   * Returns the position of the first change at or above a revision, or {@link #size()} if there is
+   * none.
+   */
   public int lowerBound(long main, int sub) {
     int low = 0;
     int high = size();
@@ -68,7 +73,7 @@ public final class ChangeWindow<R extends HeapRow> {
     return low;
   }
 
-  /** The change at exactly this revision, or null. */
+  /** Returns the change at exactly this revision, or null. */
   public @Nullable R find(long main, int sub) {
     int position = lowerBound(main, sub);
     if (position == size()) {
@@ -79,8 +84,8 @@ public final class ChangeWindow<R extends HeapRow> {
   }
 
   /**
-   * This window without the changes before a position. Up to 1,023 of them stay in memory, because
-   * the first block is still shared.
+   * Returns this window without the changes before a position. Up to 1,023 of the dropped changes
+   * stay in memory, because the first block is still shared.
    */
   public ChangeWindow<R> from(int position) {
     if (position == 0) {
@@ -97,8 +102,9 @@ public final class ChangeWindow<R extends HeapRow> {
   }
 
   /**
-   * {@link #from} with a first block of its own, so that every dropped change can be collected. For
-   * rows that hold payloads: 1,023 payloads of 1 MiB would otherwise stay on the heap.
+   * Like {@link #from}, but copies the first block so that every dropped change can be garbage
+   * collected. Use this for rows that hold payloads, since 1,023 payloads of 1 MiB could otherwise
+   * stay on the heap.
    */
   public ChangeWindow<R> copyFrom(int position) {
     ChangeWindow<R> rest = from(position);
@@ -114,8 +120,8 @@ public final class ChangeWindow<R extends HeapRow> {
   }
 
   /**
-   * Adds changes after the end of a window. Only the apply thread uses it, one appender at a time,
-   * and always on the newest window: no reader uses the slots after its end.
+   * Appends changes to a window. The apply thread uses one appender at a time, and always on the
+   * newest window, so no reader accesses the slots being written.
    */
   public static final class Appender<R extends HeapRow> {
     private final ChangeWindow<R> start;
@@ -123,7 +129,7 @@ public final class ChangeWindow<R extends HeapRow> {
     private HeapRow[][] blocks;
     private int end;
 
-    /** An appender that continues the newest window. */
+    /** Creates an appender for the given window, which must be the newest one. */
     public Appender(ChangeWindow<R> start) {
       this.start = start;
       window = start;
@@ -131,7 +137,7 @@ public final class ChangeWindow<R extends HeapRow> {
       end = start.end;
     }
 
-    /** Adds a change; its revision must be above all earlier ones. */
+    /** Appends a change, whose revision must be higher than all earlier ones. */
     public void add(R row) {
       int block = end >>> BLOCK_BITS;
       if (block == blocks.length) {
@@ -146,7 +152,7 @@ public final class ChangeWindow<R extends HeapRow> {
       end++;
     }
 
-    /** The window that the appender continued, with everything added so far. */
+    /** Returns the initial window plus everything appended so far. */
     public ChangeWindow<R> window() {
       if (window.end != end) {
         window = new ChangeWindow<>(blocks, start.first, end);
@@ -154,7 +160,10 @@ public final class ChangeWindow<R extends HeapRow> {
       return window;
     }
 
-    /** Forgets what was added and never published, so that it can be collected. */
+    /**
+     * Discards the appended changes, which were never published, so that they can be garbage
+     * collected.
+     */
     public void discard() {
       while (end > start.end) {
         end--;

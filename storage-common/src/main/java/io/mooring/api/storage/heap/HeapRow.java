@@ -1,29 +1,29 @@
 package io.mooring.api.storage.heap;
 
 /**
- * One change of one key, a version or a tombstone, as an engine keeps it on the heap. Each engine
- * adds its own payload and its own links to the earlier changes of the key.
+ * The on-heap representation of one change to one key: either a version or a tombstone. Each
+ * engine's subclass adds the payload and the links to earlier changes of the key.
  */
 public abstract class HeapRow {
-  /** The user key; the array never changes. */
+  /** The user key. The array is never modified. */
   public final byte[] key;
 
   /** Main revision of this change. */
   public final long main;
 
-  /** Position of this change inside its main revision. */
+  /** Position of this change within its main revision. */
   public final int sub;
 
   /** Main revision of the put that created the key. */
   public final long createRevision;
 
-  /** Puts since the key was created; 0 marks a tombstone. */
+  /** Number of puts since the key was created, or 0 for a tombstone. */
   public final long version;
 
   /** The attached lease, 0 for none. */
   public final long leaseId;
 
-  /** Copies the numbers; the key array is kept and must not change afterwards. */
+  /** Retains the key array, which must not be modified afterward. */
   protected HeapRow(
       byte[] key, long main, int sub, long createRevision, long version, long leaseId) {
     this.key = key;

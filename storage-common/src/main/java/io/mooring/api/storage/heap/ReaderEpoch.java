@@ -3,39 +3,37 @@ package io.mooring.api.storage.heap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Counts the readers of consecutive heap states that need the same memory. As long as an epoch has
- * readers, an engine reuses or removes nothing that the states of this epoch refer to.
+ * Counts the readers of a run of consecutive heap states that depend on the same memory. While an
+ * epoch has readers, the engine does not reuse or remove anything that its states refer to.
  *
- * <p>How a reader enters without a lock: it reads the newest state, enters the epoch of that state,
- * and then checks that the state is still the newest. If not, it leaves and tries again. The apply
- * thread does the opposite: it first publishes a state of a new epoch and then checks the count of
- * the old epoch. So a reader that the apply thread does not see in the old epoch will find the new
- * state in its own check.
+ * <p>Readers enter without a lock. A reader fetches the newest state, enters that state's epoch,
+ * and then checks that the state is still the newest. If it is not, the reader leaves the epoch and
+ * retries. The apply thread works in the opposite order: it publishes a state with a new epoch
+ * first, and then checks the old epoch's count. A reader that this check misses is therefore
+ * guaranteed to see the new state in its own check.
  */
 public final class ReaderEpoch {
-  /** Rises from epoch to epoch; the engine decides what it counts. */
+  /** Increases with each epoch. Its exact meaning is up to the engine. */
   public final long number;
 
   private final AtomicInteger readers = new AtomicInteger();
 
-  /** An epoch without readers. */
   public ReaderEpoch(long number) {
     this.number = number;
   }
 
-  /** Adds a reader. Any thread. */
+  /** Adds a reader. Thread-safe. */
   public void enter() {
     readers.incrementAndGet();
   }
 
-  /** Removes a reader. Any thread. */
+  /** Removes a reader. Thread-safe. */
   public void leave() {
     if (readers.decrementAndGet() < 0) {
       throw new IllegalStateException("more readers left an epoch than entered it");
     }
   }
 
-  /** Whether any reader has entered and not left yet. */
   public boolean hasReaders() {
     return readers.get() > 0;
   }

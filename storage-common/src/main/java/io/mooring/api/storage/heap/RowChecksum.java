@@ -5,8 +5,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The checksum of the key and the value of a {@link HeapRow}. Without it, a bit that flips in
- * memory would get a valid checksum in the next file or snapshot. It is never stored. Any thread.
+ * Computes the in-memory checksum of a {@link HeapRow}'s key and value. Without it, a bit flip in
+ * RAM would be written to the next file or snapshot with a valid checksum. This checksum is never
+ * stored. Thread-safe.
  */
 public final class RowChecksum {
 
@@ -20,7 +21,7 @@ public final class RowChecksum {
     return (int) crc.getValue();
   }
 
-  /** Like {@link #of(byte[], byte[])}. Keeps the position of the payload. */
+  /** Like {@link #of(byte[], byte[])}. Leaves the payload's position unchanged. */
   public static int of(byte[] key, ByteBuffer payload) {
     int start = payload.position();
     CRC32C crc = new CRC32C();
@@ -31,8 +32,8 @@ public final class RowChecksum {
   }
 
   /**
-   * Returns the fault of a row that does not match its checksum. It is no {@code CORRUPT}: the
-   * files still have the right value, so the member only has to start again.
+   * Returns the exception for a row that does not match its checksum. Its kind is not {@code
+   * CORRUPT}, because the files still contain the correct value and a restart is enough to recover.
    */
   public static EngineException mismatch(HeapRow row) {
     String message =

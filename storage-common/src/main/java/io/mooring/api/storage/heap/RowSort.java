@@ -4,23 +4,28 @@ import io.mooring.api.storage.tree.KeyHead;
 import java.util.Arrays;
 
 /**
- * Sorts rows by key. A start sorts up to 100,000 of them before the JVM has optimized any code, and
- * comparing the keys themselves, each at another place in memory, would take a fifth of its time.
+ * Sorts rows by key. Startup sorts up to 100,000 rows before the JIT compiler has optimized any
+ * code, and comparing the keys directly, which are scattered in memory, would take a fifth of the
+ * startup time.
  *
- * <p>So each row gets a number: the first four bytes in which the keys differ, and then its index.
- * The numbers are sorted, and rows with the same four bytes are sorted again by their next ones.
+ * <p>Instead, each row is encoded as a {@code long}: the four key bytes that follow the common
+ * prefix, then the row's index. These numbers are sorted, and rows that share the same four bytes
+ * are sorted recursively by the bytes that follow.
  *
  * <pre>
  *   pods/web-2   pods/db-1   pods/web-1        the common prefix is "pods/"
- *   "web-" 0     "db-1" 1    "web-" 2          db-1 is in place; the others go on with "2" and "1"
+ *   "web-" 0     "db-1" 1    "web-" 2          db-1 is in place; the others continue with "2", "1"
  * </pre>
  */
 public final class RowSort {
 
-  /** Fewer rows are not worth their numbers. */
+  /** Fewer rows than this are sorted by comparing their keys directly. */
   private static final int FEW_ROWS = 8;
 
-  /** Limits the recursion, for keys that differ only here and there over their whole length. */
+  /**
+   * Limits the recursion depth for keys whose differences are spread thinly over their whole
+   * length.
+   */
   private static final int MAX_ROUNDS = 32;
 
   private final HeapRow[] rows;
@@ -31,7 +36,7 @@ public final class RowSort {
     numbers = new long[rows.length];
   }
 
-  /** Sorts keys as unsigned bytes. Rows of the same key keep their order. */
+  /** Sorts rows by key in unsigned byte order. The sort is stable. */
   public static void byKey(HeapRow[] rows) {
     new RowSort(rows).sort(0, rows.length, MAX_ROUNDS);
   }
@@ -47,7 +52,7 @@ public final class RowSort {
     }
     Arrays.sort(numbers, from, to);
     if (sameDigit(from, to - 1)) {
-      sortByComparing(from, to); // keys are equal, or differ in zeros at their ends
+      sortByComparing(from, to); // the keys are equal, or differ only in trailing zeros
       return;
     }
     HeapRow[] before = Arrays.copyOfRange(rows, from, to);

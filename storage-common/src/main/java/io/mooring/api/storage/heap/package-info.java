@@ -1,11 +1,13 @@
 /**
- * What storage engines keep on the heap in the same way: rows of changes, windows on them in
- * revision order, and counts of the readers that still need old states.
+ * Heap data structures shared by the storage engines: rows that represent changes, windows over
+ * those rows in revision order, and counts of the readers that still need older states. Start with
+ * {@link io.mooring.api.storage.heap.ChangeWindow}.
  *
- * <p>One thread, the apply thread, writes; any number of threads read what it has published. The
- * package never blocks a thread and does no I/O.
+ * <p>Only the apply thread writes, and any number of threads may read what it has published.
+ * Nothing in this package blocks or performs I/O.
  *
- * <p>Internal: it may change in any release, so engines of other projects must not use it.
+ * <p>This package is internal and may change in any release, so third-party engines must not use
+ * it.
  */
 @NullMarked
 package io.mooring.api.storage.heap;

@@ -9,9 +9,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of commits between the apply thread and the writer thread. Its size in bytes and log
- * entries is limited until the commits are durable, so this is the one place where the apply thread
- * waits for the disk.
+ * The queue of commits from the apply thread to the writer thread. It limits the bytes and log
+ * entries that are committed but not yet durable, which makes it the only place where the apply
+ * thread waits for the disk.
  */
 final class Backlog {
 
@@ -42,14 +42,14 @@ final class Backlog {
   private long writtenSequence;
   private volatile long durableIndex;
 
-  /** What the writer has taken since it was last told to flush. */
+  /** Bytes that the writer has taken since it was last told to flush. */
   private long unflushedBytes;
 
   private long flushedIndex;
   private boolean urgent;
   private boolean closing;
 
-  /** Whether the apply thread waits in {@link #awaitMerged}. */
+  /** Whether the apply thread is waiting in {@link #awaitMerged}. */
   private volatile boolean mergeAwaited;
 
   private volatile long settleRequests;
@@ -57,7 +57,7 @@ final class Backlog {
 
   private @Nullable EngineException failure;
 
-  /** Writes some commits; null if a thread of the engine does so. */
+  /** Runs one writer step on the calling thread. Null if the engine has its own writer thread. */
   private final @Nullable Runnable writing;
 
   private record NotDurable(long sequence, long appliedIndex, long heapBytes) {}
@@ -65,7 +65,7 @@ final class Backlog {
   /**
    * Creates an empty backlog.
    *
-   * @param writing writes some commits, for an engine without a thread of its own; null otherwise
+   * @param writing runs one writer step for an engine without a writer thread; null otherwise
    */
   Backlog(
       long maxBytes,
@@ -84,7 +84,7 @@ final class Backlog {
     this.flushedIndex = durableIndex;
   }
 
-  /** Adds a commit. Waits while the backlog is full. Apply thread. */
+  /** Adds a commit, blocking while the backlog is full. Apply thread only. */
   void add(PendingCommit commit) {
     lock.lock();
     try {
@@ -112,7 +112,7 @@ final class Backlog {
     }
   }
 
-  /** Lets the writer continue and waits for its next result. */
+  /** Wakes the writer and waits for it to make progress, or runs it inline if it has no thread. */
   @SuppressWarnings("WaitNotInLoop") // the callers loop
   private void awaitWriter() {
     if (writing != null) {
@@ -133,14 +133,14 @@ final class Backlog {
   }
 
   /**
-   * Takes the oldest commits, at least one if any is waiting. A commit with seeds is always taken
-   * alone, because later commits may depend on rows that are visible only after its transaction.
-   * Writer thread.
+   * Takes the oldest commits, at least one if any are waiting. A commit with seeds is always taken
+   * alone, because later commits may depend on rows that become visible only after its transaction.
+   * Writer thread only.
    *
-   * @param waitNs how long to wait for commits, and for more of them to share the transaction; 0
-   *     not to wait
-   * @return whether the store should start a flush now: a thread is waiting, or half of the limit
-   *     has been written since the last one began
+   * @param waitNs how long to wait for a commit, and for more commits to share its transaction; 0
+   *     to return immediately
+   * @return whether the store should start a flush now, because a thread is waiting or because half
+   *     of the backlog limit has been written since the last flush began
    */
   boolean take(int maxRows, long maxTakenBytes, long waitNs, List<PendingCommit> taken) {
     lock.lock();
@@ -212,7 +212,7 @@ final class Backlog {
     }
   }
 
-  /** The store contains all commits up to this one. Writer thread. */
+  /** Records that the store contains all commits up to this sequence number. Writer thread only. */
   void written(long sequence) {
     lock.lock();
     try {
@@ -224,9 +224,9 @@ final class Backlog {
   }
 
   /**
-   * A crash would keep all commits up to this one. Called by the store.
+   * Records that all commits up to this sequence number would survive a crash. Called by the store.
    *
-   * @return the applied index that is durable now
+   * @return the applied index that is now durable
    */
   long durable(long sequence) {
     lock.lock();
@@ -243,12 +243,12 @@ final class Backlog {
     }
   }
 
-  /** Applied index of the newest commit that a crash now would keep. */
+  /** Returns the applied index of the newest commit that would survive a crash. */
   long durableIndex() {
     return durableIndex;
   }
 
-  /** Blocks until the store contains everything added so far. Any thread. */
+  /** Blocks until the store contains every commit added so far. May be called on any thread. */
   void awaitWritten() {
     lock.lock();
     try {
@@ -263,7 +263,9 @@ final class Backlog {
     }
   }
 
-  /** Waits until all commits are written, and the overlay is within its limit. Apply thread. */
+  /**
+   * Blocks until all commits are written and the overlay is within its limit. Apply thread only.
+   */
   void awaitMerged() {
     awaitWritten();
     lock.lock();
@@ -278,12 +280,14 @@ final class Backlog {
     }
   }
 
-  /** Whether the writer must merge without waiting for commits. Writer thread. */
+  /**
+   * Whether the writer must merge immediately instead of waiting for commits. Writer thread only.
+   */
   boolean mergeAwaited() {
     return mergeAwaited;
   }
 
-  /** The overlay is within its limit. Writer thread. */
+  /** Signals that the overlay is within its limit. Writer thread only. */
   void merged() {
     lock.lock();
     try {
@@ -295,10 +299,10 @@ final class Backlog {
   }
 
   /**
-   * Waits until the commits so far are merged, and the history that they have compacted is removed
-   * as far as pins allow. Returns early if the engine closes. Any thread.
+   * Blocks until all commits so far are merged and the history that they compacted has been
+   * removed, as far as pins allow. Returns early if the engine closes. May be called on any thread.
    */
-  @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
+  @SuppressWarnings("NonAtomicVolatileUpdate") // guarded by the lock
   void awaitSettled() {
     awaitWritten();
     lock.lock();
@@ -313,13 +317,16 @@ final class Backlog {
     }
   }
 
-  /** The number of the newest call of {@link #awaitSettled}; 0 if none waits. Writer thread. */
+  /**
+   * Returns the number of the latest {@link #awaitSettled} request, or 0 if none is pending. Writer
+   * thread only.
+   */
   long settleRequest() {
     long request = settleRequests;
     return request > settledRequests ? request : 0;
   }
 
-  /** Ends the calls of {@link #awaitSettled} up to one. Writer thread. */
+  /** Completes all {@link #awaitSettled} requests up to the given number. Writer thread only. */
   void settled(long request) {
     lock.lock();
     try {
@@ -330,7 +337,7 @@ final class Backlog {
     }
   }
 
-  /** Makes all current and later calls of waiting threads fail. */
+  /** Fails the backlog, so that all waiting threads and later callers get an exception. */
   void fail(EngineException cause) {
     lock.lock();
     try {
@@ -344,7 +351,7 @@ final class Backlog {
     }
   }
 
-  /** No further commits will come. The writer finishes the waiting ones. */
+  /** Signals that no more commits will be added. The writer still writes the queued ones. */
   void close() {
     lock.lock();
     try {
@@ -356,7 +363,7 @@ final class Backlog {
     }
   }
 
-  /** Whether the writer has no work left and can end. */
+  /** Whether the writer can exit, because the backlog has failed or is closed and empty. */
   boolean finished() {
     lock.lock();
     try {
@@ -366,7 +373,7 @@ final class Backlog {
     }
   }
 
-  /** Throws the fault that stopped the writer, if there is one. */
+  /** Throws the failure that stopped the writer, if any. */
   void check() {
     lock.lock();
     try {
@@ -412,17 +419,17 @@ final class Backlog {
   }
 
   /**
-   * A commit on its way to the store.
+   * A commit that is queued for the store.
    *
-   * @param sequence number of the commit since the engine was opened
-   * @param seeds versions that only {@code latest} receives, in key order
-   * @param changes changes for the history, in revision order
-   * @param tables rows of small tables, at most one for each key
+   * @param sequence the commit's number, counted since the engine was opened
+   * @param seeds versions that are written only to {@code latest}, in key order
+   * @param changes changes to append to the history, in revision order
+   * @param tables small-table rows, in the order in which they were written
    * @param state the state after the commit
-   * @param writtenBytes logical bytes written in the whole life of the store, including this commit
-   * @param heapBytes size of the commit in the limit of the backlog
+   * @param writtenBytes logical bytes written over the store's lifetime, including this commit
+   * @param heapBytes how much the commit counts toward the backlog limit
    */
-  @SuppressWarnings("ArrayRecordComponent") // frozen, and never compared
+  @SuppressWarnings("ArrayRecordComponent") // never modified or compared
   record PendingCommit(
       long sequence,
       Row[] seeds,
@@ -432,7 +439,7 @@ final class Backlog {
       long writtenBytes,
       long heapBytes) {
 
-    /** Number of rows that the store transaction will contain. */
+    /** Returns the number of rows that this commit adds to the store transaction. */
     int rows() {
       return seeds.length + changes.length + tables.length;
     }

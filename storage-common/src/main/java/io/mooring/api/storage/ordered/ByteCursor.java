@@ -5,9 +5,9 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * Writes and reads varints and big-endian numbers in an array. A {@code ByteBuffer} checks its
- * limit and stores its position for each byte, which is most of the cost of a short record. One
- * thread at a time.
+ * Reads and writes varints and big-endian numbers in a byte array. This avoids {@code ByteBuffer},
+ * which checks its limit and updates its position for every byte; that would be most of the cost of
+ * a short record. Not thread-safe.
  */
 final class ByteCursor {
 
@@ -21,7 +21,7 @@ final class ByteCursor {
   byte[] bytes = Row.NO_BYTES;
   int position;
 
-  /** Begins to write at most so many bytes, into an array of this cursor's own. */
+  /** Starts writing up to {@code maxBytes} into an array that this cursor owns. */
   ByteCursor beginWriting(int maxBytes) {
     if (bytes.length < maxBytes) {
       bytes = new byte[maxBytes];
@@ -30,7 +30,7 @@ final class ByteCursor {
     return this;
   }
 
-  /** Begins to read an array. Such a cursor must not be used for writing. */
+  /** Starts reading the given array. A cursor that reads must not also be used for writing. */
   ByteCursor beginReading(byte[] array, int offset) {
     bytes = array;
     position = offset;

@@ -3,15 +3,18 @@ package io.mooring.api.storage.ordered;
 import io.mooring.api.storage.EngineConfig;
 
 /**
- * How the engine's three caches on the heap divide the memory that a member sets aside for them.
+ * Divides the memory that a member reserves for caching among the engine's three heap caches.
  *
- * @param rowBytes limit of the {@link RowCache}
- * @param filterBytes limit of the {@link KeyFilter}
- * @param metadataBytes limit of the {@link MetadataCache}
+ * @param rowBytes the size limit of the {@link RowCache}
+ * @param filterBytes the size limit of the {@link KeyFilter}
+ * @param metadataBytes the size limit of the {@link MetadataCache}
  */
 record CacheSizes(long rowBytes, long filterBytes, long metadataBytes) {
 
-  /** A member sets aside this part of its heap, or half of the option {@code cache-bytes}. */
+  /**
+   * A member reserves its heap size divided by this number, or half of the {@code cache-bytes}
+   * option.
+   */
   private static final int HEAP_PART = 32;
 
   static CacheSizes of(EngineConfig config, OrderedProfile profile) {

@@ -3,26 +3,29 @@ package io.mooring.api.storage.ordered;
 import java.util.function.LongSupplier;
 
 /**
- * Tells whether the store is cold, from the durations of the reads of single keys that reach it.
+ * Detects a cold store by timing the single-key reads that reach it.
  *
- * <p>A slow read raises a score by 7 and a fast one lowers it by 1, so the score grows only while
- * more than one read in eight is slow. Each time that it reaches its limit, it restarts at 0 and
- * the store is cold for {@link #COLD_NS}.
+ * <p>A slow read raises a score by 7 and a fast read lowers it by 1, so the score grows only while
+ * more than one read in eight is slow. Each time the score reaches its limit, it is reset to 0 and
+ * the store counts as cold for {@link #COLD_NS}.
  *
- * <p>Any thread. The score of a warm store is 0, so its reads write nothing here. Concurrent
- * updates may be lost, which only moves a verdict.
+ * <p>May be used on any thread. A warm store's score stays at 0, so its reads write no shared state
+ * here. Concurrent updates may be lost, which only shifts the moment of detection.
  */
 final class ColdDetector {
 
-  /** A key from memory takes a few to 30 microseconds, one from a fast disk about 100. */
+  /** A read takes from a few to 30 microseconds from memory, and about 100 from a fast disk. */
   private static final long SLOW_READ_NS = 70_000;
 
-  /** A large value is slow to copy even from memory. */
+  /** Extra time allowed per value byte, because a large value is slow to copy even from memory. */
   private static final long NS_PER_VALUE_BYTE = 2;
 
   private static final int SLOW_READ_SCORE = 7;
 
-  /** Slow reads in a row that make the store cold. A pause causes only one for each thread. */
+  /**
+   * Number of consecutive slow reads that mark the store as cold. A pause causes only one slow read
+   * per thread.
+   */
   static final int SLOW_READS = 128;
 
   static final long COLD_NS = 1_000_000_000;
@@ -43,7 +46,7 @@ final class ColdDetector {
     return clock.getAsLong();
   }
 
-  /** Records a read that has just ended. */
+  /** Records a read that has just completed. */
   void record(long beganNs, int valueBytes) {
     long nowNs = nowNs();
     int before = score;

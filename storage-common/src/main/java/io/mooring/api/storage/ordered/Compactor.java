@@ -10,32 +10,37 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes history that compaction has made unreadable. It works in small slices inside the writer's
- * transactions and stores its progress in {@link StoreMeta}, so a crash repeats one slice at most.
+ * transactions and persists its progress in {@link StoreMeta}, so at most one slice is redone after
+ * a crash.
  *
- * <p>The phases on the way to a target revision C:
+ * <p>Truncating the history to a target revision C takes three phases:
  *
  * <ol>
- *   <li>{@code COPY}: walk history above C; what a change there replaced may still be read at C, so
- *       if it is below C it is copied to base, or, if it is there already, stamped anew. At the end
- *       of history everything that the past of C needs is in base or in latest. From the next
- *       append on, a change that replaces a version below C copies that version from latest.
- *   <li>{@code TRUNCATE}: remove history below C from the front; with a tombstone goes its row in
- *       dead. C itself stays: it can be read and watched.
- *   <li>{@code SWEEP}: remove rows of base that were last stamped for an earlier target.
+ *   <li>{@code COPY} scans the history above C. A version that one of those changes replaced may
+ *       still be read at C. If that version is below C, it is copied to {@code base}, or restamped
+ *       if it is already there. Once the scan reaches the end of the history, every version below C
+ *       that is still needed is in {@code base} or {@code latest}. From the next append on, a
+ *       change that replaces a version below C copies that version from {@code latest}.
+ *   <li>{@code TRUNCATE} deletes the history below C, oldest first. Deleting a tombstone also
+ *       deletes its row in {@code dead}. Revision C itself is kept, because it can be read and
+ *       watched.
+ *   <li>{@code SWEEP} deletes the rows in {@code base} that were last stamped for an earlier
+ *       target.
  * </ol>
  *
- * <p>That walks all history that stays, and with many keys it takes lookups and a scattered write
- * for most changes. So a large store {@linkplain ValueLayout keeps} the history's rows of all live
- * versions, and has the one phase {@code PRUNE} instead: walk the history from the last target
- * through C, and delete what each change replaced, and the tombstones below C. Its stored progress
- * says only what is counted; after a crash the walk begins again, over the rows that are left.
+ * <p>Truncation scans all retained history, and in a store with many keys most changes also need
+ * lookups and a random write. A large store therefore {@linkplain ValueLayout keeps} all live
+ * versions in the history and uses a single phase instead. {@code PRUNE} scans the history from the
+ * previous target through C, and deletes the version that each change replaced, as well as the
+ * tombstones below C. Its persisted progress records only which changes have been accounted for.
+ * After a crash, the scan starts over on the remaining rows.
  *
- * <p>The target is the compact revision, limited by the lowest pin and by what is merged into
- * {@code latest}, since a start replays the history above that.
+ * <p>The target is the compact revision, capped by the lowest pin and by the revision that has been
+ * merged into {@code latest}, because startup replays the history above that revision.
  */
 final class Compactor {
 
-  /** The numbers are stored: never change them. */
+  /** The phase numbers are part of the stored format and must never change. */
   enum Phase {
     IDLE(0),
     COPY(1),
@@ -63,19 +68,29 @@ final class Compactor {
   private static final int MAX_SLICE_RECORDS = 20_000;
   private static final long SLICE_NS = 10_000_000;
 
-  /** Each put must be walked and pruned in its turn. As 1/4 + 2/3 < 1, pruning outruns the puts. */
+  /**
+   * Records that a pruning slice scans per new put. Every put must eventually be scanned (4 per
+   * put) and deleted (3/2 pages per put). Since 1/4 + 2/3 is less than 1, pruning outpaces the
+   * puts.
+   */
   private static final int PRUNED_PER_PUT = 4;
 
-  /** Twice what it takes to drop an eighth of a history that has a delete for each put. */
+  /**
+   * Records that a slice processes per new put once truncation is late. This is twice the rate
+   * needed to drop an eighth of a history that contains one delete per put.
+   */
   private static final int LATE_RECORDS_PER_PUT = 32;
 
   /**
-   * Pages that a slice prunes without new puts. LMDB copies each, and reuses it two transactions
-   * later; that must fit into what a full disk has left.
+   * Pages that a slice may prune even without new puts. LMDB copies each page and can reuse it only
+   * two transactions later, so the copies must fit in the space left on a full disk.
    */
   private static final int MIN_PRUNE_PAGES = 384;
 
-  /** Larger slices need fewer syncs, so a slice may take a page for each MiB of free space. */
+  /**
+   * Larger slices need fewer syncs, so a slice may prune one page per MiB of free space, up to this
+   * limit.
+   */
   private static final int MAX_PRUNE_PAGES = 4_096;
 
   private final OrderedStore store;
@@ -86,10 +101,15 @@ final class Compactor {
   private final LongSupplier freeBytes;
   private final PruneQueue pruned = new PruneQueue();
 
-  /** Where the walk of {@code PRUNE} continues; null at its beginning. */
+  /**
+   * The revision key at which the {@code PRUNE} scan resumes, or null to start from the beginning.
+   */
   private byte @Nullable [] pruneFrom;
 
-  /** A truncation is late once the history has grown by half of the revisions that it drops. */
+  /**
+   * Truncation is late once the history grows past this revision, that is, by half the number of
+   * revisions being dropped.
+   */
   private long lateAfterMain;
 
   private int sliceRecords = 1000;
@@ -113,8 +133,8 @@ final class Compactor {
   }
 
   /**
-   * The main revision below which history is being removed or is gone; {@code base} contains what
-   * is still needed of it.
+   * Returns the main revision below which history has been or is being removed. When truncating,
+   * {@code base} contains the rows that are still needed.
    */
   long removedBelow() {
     return switch (phase()) {
@@ -123,17 +143,20 @@ final class Compactor {
     };
   }
 
-  /** The main revision below which not even the live versions are in the history. */
+  /** Returns the main revision below which the history contains nothing, not even live versions. */
   long truncatedBelow() {
     return meta.pruning ? meta.truncatedBelow : Math.max(removedBelow(), meta.historyFrom);
   }
 
-  /** The highest value that {@link #truncatedBelow} will ever have. */
+  /** Returns the highest value that {@link #truncatedBelow} can ever reach. */
   long truncatesBelow() {
     return meta.pruning ? meta.truncatedBelow : Long.MAX_VALUE;
   }
 
-  /** Lets {@code latest} refer to the history from now on, unless a truncation is under way. */
+  /**
+   * Switches from truncation to pruning, which allows {@code latest} to refer to the history. Has
+   * no effect while a truncation is in progress.
+   */
   void stopTruncating() {
     if (phase() == Phase.IDLE) {
       meta.truncatedBelow = meta.historyFrom;
@@ -141,17 +164,20 @@ final class Compactor {
     }
   }
 
-  /** Versions removed since the start, tombstones included; a crash may repeat some. */
+  /**
+   * Returns the number of versions removed since startup, including tombstones. Some may be counted
+   * again after a crash.
+   */
   long removedVersions() {
     return removedVersions;
   }
 
-  /** The target revision for which {@code base} rows written now are needed. */
+  /** Returns the target revision with which new {@code base} rows must be stamped. */
   long stamp() {
     return Math.max(meta.compactTarget, meta.historyFrom);
   }
 
-  /** Starts working towards a target. Only when idle. */
+  /** Starts compacting toward a target revision. The compactor must be idle. */
   void begin(long target) {
     meta.compactTarget = target;
     lateAfterMain = meta.historyThrough + (target - meta.historyFrom) / 2;
@@ -169,9 +195,9 @@ final class Compactor {
   }
 
   /**
-   * Does one limited slice in a transaction, before the transaction appends anything.
+   * Runs one bounded slice of work. Must be called before the transaction appends anything.
    *
-   * @param newPuts how many puts it will append
+   * @param newPuts the number of puts that the transaction will append
    */
   void slice(StoreTxn txn, int newPuts) {
     long startNs = clock.getAsLong();
@@ -195,7 +221,8 @@ final class Compactor {
   }
 
   /**
-   * Slices that grow with the puts fill the backlog, which slows the puts before space runs out.
+   * Scaling slices with the number of puts fills the backlog, which throttles writes before the
+   * disk fills up.
    */
   private int recordsPerPut() {
     if (meta.pruning) {
@@ -290,8 +317,8 @@ final class Compactor {
   }
 
   /**
-   * Counts the bytes that are removed with a change up to the target, and deletes its tombstone
-   * row.
+   * Accounts for the bytes that the change in the slot frees. If the change is a tombstone below
+   * the target, also deletes its row in {@code dead}.
    */
   private void count(DeadLookup tombstones, StoreTxn txn) {
     if (slot.main > meta.countedThrough) {
@@ -318,7 +345,7 @@ final class Compactor {
     }
   }
 
-  /** Returns the number of records that it has walked. */
+  /** Runs one {@code PRUNE} slice and returns the number of records scanned. */
   private int prune(StoreView view, StoreTxn txn, int limit, int newPuts) {
     int sparePages = (int) Math.min(MAX_PRUNE_PAGES, freeBytes.getAsLong() >> 20);
     int pages = Math.max(Math.max(MIN_PRUNE_PAGES, sparePages), newPuts * 3 / 2);
@@ -353,7 +380,10 @@ final class Compactor {
     return done;
   }
 
-  /** Queues what the change in the slot makes unreadable at the target, and counts it once. */
+  /**
+   * Queues the rows that the change in the slot makes unreadable at the target. Each change is
+   * accounted for only once, even if the scan starts over.
+   */
   private void collect(DeadLookup tombstones, StoreTxn txn) {
     RecordCodec.decodeLinks(slot);
     if (replacesBelowTarget()) {
@@ -400,28 +430,28 @@ final class Compactor {
   }
 
   /**
-   * Layout of a row in {@link Space#BASE}: a record from the removed history, and the last
-   * compaction that needed it.
+   * The layout of a row in {@link Space#BASE}: the target of the last compaction that needed the
+   * row (its stamp), followed by a record from the truncated history. Widths are in bytes.
    *
    * <pre>
-   *   | needed by, main revision 8 | the same, inverted 8 | record with its key inside |
+   *   | stamp (main revision) 8 | bitwise complement of the stamp 8 | record, including its key |
    * </pre>
    *
-   * <p>The number is stored twice instead of in a checksum, so that a later compaction can update
-   * it without decoding the record.
+   * <p>The stamp is stored twice instead of being covered by a checksum, so that a later compaction
+   * can update it without decoding the record.
    */
   static final class BaseRow {
 
     /** Bytes to reserve before the record. */
     static final int PREFIX_BYTES = 2 * Long.BYTES;
 
-    /** The two copies of the number differ. */
+    /** Returned by {@link #neededBy} if the stamp is corrupt. */
     static final long DAMAGED = -1;
 
     private BaseRow() {}
 
     /**
-     * Writes the stamp into the space that was reserved before a record.
+     * Writes the stamp into the space reserved before a record.
      *
      * @return the complete row
      */
@@ -429,14 +459,14 @@ final class Compactor {
       return row.putLong(row.position(), neededBy).putLong(row.position() + Long.BYTES, ~neededBy);
     }
 
-    /** The last compaction target that needed this row, or {@link #DAMAGED}. */
+    /** Returns the last compaction target that needed this row, or {@link #DAMAGED}. */
     static long neededBy(ByteBuffer row) {
       long neededBy = row.getLong(row.position());
       boolean valid = neededBy >= 0 && row.getLong(row.position() + Long.BYTES) == ~neededBy;
       return valid ? neededBy : DAMAGED;
     }
 
-    /** The record inside the row. Moves the position of the buffer. */
+    /** Returns the record inside a row. Advances the buffer's position. */
     static ByteBuffer record(ByteBuffer row) {
       return row.position(row.position() + PREFIX_BYTES).slice();
     }

@@ -5,23 +5,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link KeyCounts} of some earlier revisions. A count at an old revision starts from the next
- * checkpoint and scans only the changes up to it, instead of all changes since that revision.
- * Clients that paginate request such a count with every page.
+ * The {@link KeyCounts} at selected past revisions. A count at an old revision starts from the next
+ * later checkpoint and scans only the changes in between, rather than all changes since that
+ * revision. Paginating clients request such a count with every page.
  *
- * <p>Checkpoints are not stored, and their distance grows with their age. Immutable.
+ * <p>Checkpoints are not persisted, and older ones are spaced further apart. Immutable.
  */
 final class CountCheckpoints {
 
   static final CountCheckpoints NONE = new CountCheckpoints(List.of());
 
-  /** Each takes at most eight bytes per part of the key space. */
+  /** Each checkpoint uses at most eight bytes per part of the key space. */
   private static final int MAX_CHECKPOINTS = 64;
 
   /**
-   * The counts at a main revision.
+   * The key counts at a main revision.
    *
-   * @param changes the number of changes up to that revision, since the engine was opened
+   * @param changes the number of changes from when the engine was opened up to that revision
    */
   record Checkpoint(long revision, long changes, KeyCounts counts) {}
 
@@ -47,7 +47,7 @@ final class CountCheckpoints {
     return checkpoints.isEmpty() ? 0 : checkpoints.get(checkpoints.size() - 1).changes;
   }
 
-  /** Returns these checkpoints with a newer one, and without those that have been compacted. */
+  /** Returns a copy with a newer checkpoint added and the compacted ones removed. */
   CountCheckpoints with(Checkpoint newest, long compactRevision) {
     List<Checkpoint> kept = new ArrayList<>(checkpoints);
     kept.removeIf(checkpoint -> checkpoint.revision < compactRevision);
@@ -58,7 +58,9 @@ final class CountCheckpoints {
     return new CountCheckpoints(kept);
   }
 
-  /** Returns the index of the checkpoint that leaves the smallest gap relative to its age. */
+  /**
+   * Returns the index of the checkpoint whose removal leaves the smallest gap relative to its age.
+   */
   private static int leastUseful(List<Checkpoint> all, long changes) {
     int found = 1;
     double smallest = Double.MAX_VALUE;

@@ -5,19 +5,20 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds rows in {@link Space#DEAD} for one slice of compaction. The tombstones of a deleted range
- * come in key order, and the step of a cursor costs a fraction of a get.
+ * Looks up rows in {@link Space#DEAD} during one compaction slice. The tombstones of a deleted
+ * range arrive in key order, so it switches to a cursor for them: a cursor step costs a fraction of
+ * a get.
  */
 final class DeadLookup implements AutoCloseable {
 
-  /** Ascending keys after which a cursor is worth opening. */
+  /** Number of consecutive ascending keys after which opening a cursor pays off. */
   private static final int RUN_KEYS = 16;
 
   private final StoreView view;
   private byte[] lastKey = Row.NO_BYTES;
   private int ascending;
 
-  /** While open, it stands at the first row at or above {@link #lastKey}. */
+  /** While open, positioned at the first row at or above {@link #lastKey}. */
   private @Nullable StoreCursor cursor;
 
   private boolean hasRow;
@@ -26,7 +27,7 @@ final class DeadLookup implements AutoCloseable {
     this.view = view;
   }
 
-  /** The row of a key, borrowed until the next call, or null. */
+  /** Returns a key's row, or null. The buffer is valid until the next call. */
   @Nullable ByteBuffer get(byte[] key) {
     ascending = Arrays.compareUnsigned(lastKey, key) < 0 ? ascending + 1 : 0;
     lastKey = key;

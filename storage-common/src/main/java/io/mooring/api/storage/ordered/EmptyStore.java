@@ -3,7 +3,9 @@ package io.mooring.api.storage.ordered;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** See {@link OrderedStore#empty}. Without rows it has no state, and is its own view and cursor. */
+/**
+ * Implements {@link OrderedStore#empty}. It has no state, so it serves as its own view and cursor.
+ */
 final class EmptyStore implements OrderedStore, StoreView, StoreCursor {
 
   @Override

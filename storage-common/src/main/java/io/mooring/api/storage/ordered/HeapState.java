@@ -6,18 +6,18 @@ import io.mooring.api.storage.heap.ReaderEpoch;
 import io.mooring.api.storage.tree.PersistentTree;
 
 /**
- * The heap part of the engine's state. A reader first takes this state and then opens a view of the
- * store; together they are one consistent state.
+ * The on-heap part of the engine's state. A reader fetches this state first and then opens a store
+ * view. Together they form one consistent state.
  *
- * <p>This order is safe because the apply thread removes from the heap only what a committed store
- * transaction already contains. Rows that are present in both places are equal.
+ * <p>This order is safe because the apply thread removes a row from the heap only after a store
+ * transaction has committed it. A row that is present in both places is identical in both.
  *
- * @param state position of the newest commit
- * @param overlay newest change of every key whose change may be missing in {@code latest}
- * @param tail end of the history: the changes that the store does not have yet
- * @param tables rows of small tables that the store does not have yet
- * @param counts numbers of keys by part of the key space
- * @param checkpoints the same numbers at earlier revisions
+ * @param state the engine state as of the newest commit
+ * @param overlay the newest change of every key for which {@code latest} may be out of date
+ * @param tail the most recent history, which has not been written to the store yet
+ * @param tables small-table rows that have not been written to the store yet
+ * @param counts the number of keys in each part of the key space
+ * @param checkpoints the same counts at earlier revisions
  * @param epoch counts the readers of this state
  */
 record HeapState(

@@ -14,17 +14,18 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ordered store in memory that behaves like one on disk: durable transactions survive in its
- * {@link Disk} when the store is dropped, the others are lost. Commits are durable at once, or, if
- * {@code lazy}, after the next {@link #startFlush} or {@link #sync}. For tests and simulators.
+ * An in-memory ordered store for tests and simulators that behaves like one on disk. When the store
+ * is abandoned, durable transactions survive in its {@link Disk} and all others are lost. Commits
+ * become durable immediately or, if the store is {@code lazy}, at the next {@link #startFlush} or
+ * {@link #sync}.
  */
 public final class HeapStore implements OrderedStore {
 
-  /** The durable data, which survives the store. */
+  /** The durable data, which outlives the store. */
   public static final class Disk {
     volatile Map<Space, PersistentTree<byte[]>> durable = emptySpaces();
 
-    /** Returns a disk with what is durable now. */
+    /** Returns an independent copy of the data that is currently durable. */
     public Disk copy() {
       Disk copy = new Disk();
       copy.durable = durable;
@@ -54,17 +55,23 @@ public final class HeapStore implements OrderedStore {
 
   private volatile @Nullable EngineException commitFault;
 
-  /** When set, the next view is opened only after this task. */
+  /** If set, this task runs once, just before the next view is opened. */
   final AtomicReference<@Nullable Runnable> beforeView = new AtomicReference<>();
 
-  /** Opens a store on the data of a disk. */
+  /**
+   * Opens a store on the given disk. If {@code lazy} is true, commits are durable only after a
+   * flush.
+   */
   public HeapStore(Disk disk, boolean lazy) {
     this.disk = disk;
     this.lazy = lazy;
     committed = disk.durable;
   }
 
-  /** Makes all further commits fail, as on a broken disk; null ends that. Any thread. */
+  /**
+   * Makes all subsequent commits throw the given exception, as a failed disk would. Pass null to
+   * let them succeed again. May be called on any thread.
+   */
   public void failCommits(@Nullable EngineException fault) {
     commitFault = fault;
   }
@@ -141,7 +148,7 @@ public final class HeapStore implements OrderedStore {
     return new View(committed);
   }
 
-  /** Changes stored values without the engine, like a failing disk. */
+  /** Modifies stored values without going through the engine, to simulate disk corruption. */
   void damage(Space space, Function<byte[], byte[]> change) {
     Map<Space, PersistentTree<byte[]>> next = new EnumMap<>(committed);
     TreeEditor<byte[]> editor = tree(committed, space).edit();
@@ -154,7 +161,7 @@ public final class HeapStore implements OrderedStore {
     disk.durable = next;
   }
 
-  /** Number of rows in a space. */
+  /** Returns the number of rows in a space. */
   long size(Space space) {
     return tree(committed, space).size();
   }
@@ -206,7 +213,7 @@ public final class HeapStore implements OrderedStore {
       }
     }
 
-    /** Returns the value of the last commit only, because the engine must not rely on more. */
+    /** Ignores this transaction's own writes, because the engine must not rely on seeing them. */
     @Override
     public @Nullable ByteBuffer get(Space space, byte[] key) {
       byte[] value = tree(start, space).get(key);
@@ -237,7 +244,7 @@ public final class HeapStore implements OrderedStore {
     @Override
     public @Nullable ByteBuffer get(Space space, byte[] key) {
       checkOpen();
-      // Overwrite the buffer of the last call, so that tests notice if it is still used.
+      // Overwrite the previous call's buffer, so that tests detect code that still uses it.
       Arrays.fill(borrowed, (byte) 0x55);
       byte[] value = tree(spaces, space).get(key);
       if (value == null) {

@@ -12,24 +12,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The number of keys in each part of the key space, at one commit. To count a range of any size, a
- * reader adds these numbers and looks only at the keys of the two parts at its ends.
+ * Key counts as of one commit. The key space is divided into contiguous ranges, called parts, and
+ * each part has a count. To count a range of any size, a reader sums the parts inside it and scans
+ * only the keys of the two parts at its ends.
  *
- * <p>They are not stored. After a start the apply thread counts the keys in small steps ({@link
- * #advance}), and until it has come to a range, a reader counts that range key by key. Immutable.
+ * <p>The counts are not persisted. After startup, the apply thread rebuilds them in small steps
+ * ({@link #advance}), and a reader scans any range that has not been counted yet. Immutable.
  */
 final class KeyCounts {
 
-  /** New parts of the usual size in one step: about a millisecond if their keys are in memory. */
+  /**
+   * Number of normal-sized parts that one step creates. This takes about a millisecond if the keys
+   * are in memory.
+   */
   private static final int STEP_PARTS = 8;
 
-  /** A store may read the values with their keys, so a step has fewer keys if values are large. */
+  /**
+   * Limits the bytes per step. A store may read values along with their keys, so large values mean
+   * fewer keys per step.
+   */
   private static final long STEP_BYTES = 4 << 20;
 
-  /** Large stores have larger parts, since each commit copies the numbers of all. */
+  /**
+   * Large stores use larger parts rather than more of them, because each commit copies all the
+   * counts.
+   */
   private static final int MAX_PARTS_LOG2 = 15;
 
-  /** Empty parts that are kept; beyond this number all of them are dropped. */
+  /** Empty parts are retained until there are this many, and then all of them are dropped. */
   private static final int MAX_EMPTY_PARTS = 4_096;
 
   /** The first key of each part, which ends where the next one begins. */
@@ -37,7 +47,10 @@ final class KeyCounts {
 
   private final int[] counts;
 
-  /** End of the last part: keys from here on have not been counted. Null when all have been. */
+  /**
+   * The end of the last part. Keys from here on have not been counted yet. Null once all keys have
+   * been counted.
+   */
   private final byte @Nullable [] end;
 
   /** See {@link OrderedProfile#partKeys}. */
@@ -51,7 +64,7 @@ final class KeyCounts {
   }
 
   /**
-   * Nothing has been counted yet.
+   * Returns the initial state, in which nothing has been counted.
    *
    * @param minPartKeys see {@link OrderedProfile#partKeys}
    */
@@ -59,17 +72,17 @@ final class KeyCounts {
     return new KeyCounts(minPartKeys, new byte[0][], new int[0], Row.NO_BYTES);
   }
 
-  /** Returns these numbers for a store of which nothing has been counted. */
+  /** Returns the initial state with the same settings, so that counting starts over. */
   KeyCounts cleared() {
     return none(minPartKeys);
   }
 
-  /** Returns the end of a part, exclusive; null for the end of the key space. */
+  /** Returns the exclusive end of a part, or null for the end of the key space. */
   private byte @Nullable [] endOf(int part) {
     return part + 1 < starts.length ? starts[part + 1] : end;
   }
 
-  /** Returns the last part that begins at a key or before it; -1 if none does. */
+  /** Returns the last part that starts at or before a key, or -1 if there is none. */
   private int partOf(byte[] key) {
     int low = 0;
     int high = starts.length;
@@ -84,7 +97,7 @@ final class KeyCounts {
     return low - 1;
   }
 
-  /** Returns the number of parts that end at a key or before it; all parts for null. */
+  /** Returns the number of parts that end at or before a key. A null key includes all parts. */
   private int partsBefore(byte @Nullable [] key) {
     if (key == null) {
       return starts.length;
@@ -96,13 +109,13 @@ final class KeyCounts {
   }
 
   /**
-   * Counts the keys of a range.
+   * Counts the keys in a range.
    *
-   * @param keys reads the commit of these numbers or a later one; its {@link VersionReader#range}
-   *     counts the rest
-   * @param newest main revision of these numbers
-   * @param atRevision the revision to count at, at most {@code newest}; the changes between the two
-   *     are read, unless they are more than the keys
+   * @param keys reads the commit that these counts describe, or a later one. Its {@link
+   *     VersionReader#range} is used for keys outside whole parts
+   * @param newest the main revision that these counts describe
+   * @param atRevision the revision to count at, at most {@code newest}. The changes between the two
+   *     revisions are scanned, unless they outnumber the keys
    */
   long count(VersionReader keys, long newest, byte[] from, byte @Nullable [] to, long atRevision) {
     int first = partOf(from);
@@ -131,8 +144,8 @@ final class KeyCounts {
   }
 
   /**
-   * Returns how many more keys a range has at the newest revision than at an older one; {@link
-   * Long#MAX_VALUE} if there are more changes than {@code maxChanges}.
+   * Returns the net number of keys added to a range between {@code atRevision} and {@code newest},
+   * or {@link Long#MAX_VALUE} if there are more than {@code maxChanges} changes to scan.
    */
   private static long addedSince(
       VersionReader keys,
@@ -164,7 +177,7 @@ final class KeyCounts {
     return added;
   }
 
-  /** Counts the keys of a range one by one. */
+  /** Counts the keys in a range by scanning them. */
   private static long walk(VersionReader keys, byte[] from, byte @Nullable [] to, long atRevision) {
     long count = 0;
     if (to == null || Arrays.compareUnsigned(from, to) < 0) {
@@ -178,7 +191,8 @@ final class KeyCounts {
   }
 
   /**
-   * Returns starts of parts with at least so many keys between them, as far as they are counted.
+   * Returns part boundaries that are at least {@code rangeKeys} keys apart. Covers only the keys
+   * counted so far.
    */
   List<byte[]> splitKeys(long rangeKeys) {
     List<byte[]> keys = new ArrayList<>();
@@ -193,15 +207,15 @@ final class KeyCounts {
     return keys;
   }
 
-  /** Returns whether {@link #advance} has something to do. */
+  /** Returns whether {@link #advance} has work to do. */
   boolean hasWork(EngineState state) {
     return end != null || largest(2 * partKeys(state)) >= 0;
   }
 
   /**
-   * Counts the next keys that have not been counted yet, or else divides a part that has grown.
+   * Counts the next uncounted keys or, if there are none, splits a part that has grown too large.
    *
-   * @param keys reads the commit of these numbers
+   * @param keys reads the commit that these counts describe
    */
   KeyCounts advance(VersionReader keys) {
     int partKeys = partKeys(keys.state());
@@ -217,20 +231,20 @@ final class KeyCounts {
   }
 
   /**
-   * Returns the number of keys of a new part. It is divided when it has more than twice as many.
+   * Returns the number of keys in a new part. A part is split once it has more than twice as many.
    */
   private int partKeys(EngineState state) {
     return (int)
         Math.max(Math.min(minPartKeys, stepKeys(state)), state.keyCount() >>> MAX_PARTS_LOG2);
   }
 
-  /** Returns how many keys a step may read, unless a single part has more. */
+  /** Returns how many keys a step may read, unless a single part is larger than that. */
   private int stepKeys(EngineState state) {
     long fitting = STEP_BYTES * state.keyCount() / Math.max(1, state.logicalBytes());
     return (int) Math.max(1, Math.min((long) STEP_PARTS * minPartKeys, fitting));
   }
 
-  /** Returns a part with more keys than a limit, or -1. */
+  /** Returns the largest part if it has more than {@code limit} keys, or -1. */
   private int largest(int limit) {
     int found = -1;
     for (int i = 0; i < counts.length; i++) {
@@ -265,7 +279,10 @@ final class KeyCounts {
         null);
   }
 
-  /** Cuts new parts off the front of a part, which must have more keys than they. */
+  /**
+   * Splits new parts off the front of a part, which must contain more keys than the new parts
+   * combined.
+   */
   private KeyCounts divide(VersionReader keys, int part, int partKeys, int parts) {
     byte[][] moreStarts = Arrays.copyOf(starts, starts.length + parts);
     int[] moreCounts = Arrays.copyOf(counts, counts.length + parts);
@@ -287,7 +304,7 @@ final class KeyCounts {
     return new KeyCounts(minPartKeys, moreStarts, moreCounts, end);
   }
 
-  /** Collects the keys that a batch creates and deletes. */
+  /** Tracks the keys that a batch creates and deletes. */
   static final class Editor {
 
     private final KeyCounts base;
@@ -299,9 +316,9 @@ final class KeyCounts {
     }
 
     /**
-     * Counts a change.
+     * Records a key's creation or deletion.
      *
-     * @param change 1 when the key was created, -1 when it was deleted
+     * @param change 1 if the key was created, -1 if it was deleted
      */
     void add(byte[] key, int change) {
       byte[] end = base.end;
@@ -318,7 +335,7 @@ final class KeyCounts {
       emptied |= edited[part] == 0;
     }
 
-    /** Returns the numbers after the batch. */
+    /** Returns the counts after the batch. */
     KeyCounts freeze() {
       int[] edited = counts;
       if (edited == null) {
@@ -330,9 +347,9 @@ final class KeyCounts {
     }
 
     /**
-     * Drops the parts that the batch has emptied; the part before each of them then includes it. Of
-     * a long row some stay. Otherwise one part would lie over the tombstones of a whole large
-     * delete, and the step that divides it later would walk them all.
+     * Drops the parts that the batch has emptied, merging each into the part before it. Some parts
+     * of a long empty run are kept. Otherwise a single part would span all the tombstones of a
+     * large delete, and the step that later splits it would have to scan them all.
      */
     private KeyCounts withoutEmptyParts(int[] edited) {
       boolean keepsSome = Arrays.stream(base.counts).filter(n -> n == 0).count() < MAX_EMPTY_PARTS;

@@ -8,61 +8,67 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Bloom filter of the keys that exist, so that the put of a new key need not read the store to
- * learn that it is absent.
+ * A Bloom filter of the existing keys, which lets a put of a new key skip the store lookup.
  *
- * <p>It is not stored, and costs nothing until many lookups have found no key. Then it is built by
- * a walk over all keys, in steps, and answers for those that the walk has passed. Deleted keys stay
- * in it. A filter that has filled up lets lookups through again, which leads to a new one.
+ * <p>The filter is not persisted, and costs nothing until many lookups have missed. It is then
+ * built incrementally by scanning all keys, and can exclude keys only in the range scanned so far.
+ * Deleted keys are never removed. A saturated filter lets lookups through again, and the resulting
+ * misses trigger a rebuild.
  *
- * <p>Invariant: each existing key below {@link #end} has been added. Apply thread.
+ * <p>Invariant: every existing key below {@link #end} has been added. Apply thread only.
  */
 final class KeyFilter {
 
-  /** A filter is built when the misses reach the number of keys divided by this. */
+  /** A filter is built once the misses reach the key count divided by this number. */
   private static final int MISSES_PART = 16;
 
-  /** Keys that the walk passes for each miss; reading them costs about as much as a few misses. */
+  /** Keys scanned per miss. Reading them costs about as much as a few misses. */
   private static final int KEYS_PER_MISS = 32;
 
   /** Limits a step to a few milliseconds. */
   private static final int STEP_KEYS = 4_096;
 
-  /** A store may read the values with their keys, so a step has fewer keys if values are large. */
+  /**
+   * Limits the bytes per step. A store may read values along with their keys, so large values mean
+   * fewer keys per step.
+   */
   private static final long STEP_BYTES = 4 << 20;
 
-  /** Size of a new filter. When the keys have tripled, 2 % of the absent ones get through. */
+  /** Sizes a new filter. The false positive rate reaches 2% once the key count has tripled. */
   private static final int BITS_PER_KEY = 32;
 
-  /** A filter with fewer bits would let too many keys through to be worth its walk. */
+  /** With fewer bits per key, the false positive rate would be too high to justify the scan. */
   private static final int MIN_BITS_PER_KEY = 12;
 
-  /** Bits of a key. All are in one word, so a lookup touches one cache line. */
+  /** Bits set per key. They are all in one word, so a lookup touches a single cache line. */
   private static final int KEY_BITS = 5;
 
-  /** Ratio of the largest filter to the smallest, which is so large that it is seldom rebuilt. */
+  /**
+   * Ratio of the maximum filter size to the minimum. The minimum is large so that rebuilds are
+   * rare.
+   */
   private static final int SMALLEST_PART = 8;
 
   private final long maxWords;
   private final int minMisses;
   private long[] words = {};
 
-  /** The keys from here on have not been walked. Null when all have been. */
+  /** Keys from here on have not been scanned yet. Null once the scan is complete. */
   private byte @Nullable [] end = Row.NO_BYTES;
 
-  /** Lookups that found no key in the store, since the last step or the end of the walk. */
+  /** Store lookups that have found no key since the last scan step. */
   private long misses;
 
   /**
-   * @param maxBytes limit of the filter's size
-   * @param minMisses no filter is built for fewer misses
+   * @param maxBytes the filter's maximum size
+   * @param minMisses the minimum number of misses before a filter is built
    */
   KeyFilter(long maxBytes, int minMisses) {
     maxWords = Math.min(maxBytes / Long.BYTES, 1 << 30);
     this.minMisses = minMisses;
   }
 
-  /** Whether a key certainly does not exist. */
+  /** Returns true if the key definitely does not exist. */
   boolean excludes(byte[] key) {
     if (words.length == 0 || (end != null && Arrays.compareUnsigned(key, end) >= 0)) {
       return false;
@@ -84,12 +90,12 @@ final class KeyFilter {
     words[wordOf(hash)] |= bitsOf(hash);
   }
 
-  /** Counts a lookup that went to the store and found no key. */
+  /** Records a lookup that reached the store and found no key. */
   void missed() {
     misses++;
   }
 
-  /** Whether {@link #advance} is due, in a store with so many keys. */
+  /** Returns whether {@link #advance} should be called, given the store's key count. */
   boolean hasWork(long keyCount) {
     if (isWalking()) {
       return misses > 0;
@@ -103,7 +109,7 @@ final class KeyFilter {
   }
 
   /**
-   * Takes a step of the walk, or the first one of a new filter.
+   * Runs the next scan step, starting a new filter if no scan is in progress.
    *
    * @param keys reads the newest commit; no batch may be open
    */
@@ -132,7 +138,9 @@ final class KeyFilter {
     end = null;
   }
 
-  /** Memory in use. Any thread; the value may be slightly old. */
+  /**
+   * Returns the memory in use. May be called on any thread, but the value may be slightly stale.
+   */
   long usedBytes() {
     return (long) words.length * Long.BYTES;
   }
@@ -144,7 +152,7 @@ final class KeyFilter {
   private static long bitsOf(long hash) {
     long bits = 0;
     for (int i = 0; i < KEY_BITS; i++) {
-      bits |= 1L << (hash >>> (6 * i)); // a shift uses the lowest six bits
+      bits |= 1L << (hash >>> (6 * i)); // a shift uses only the lowest six bits
     }
     return bits;
   }

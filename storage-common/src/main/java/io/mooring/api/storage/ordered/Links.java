@@ -5,10 +5,11 @@ import java.util.Arrays;
 /**
  * The links from a change to the earlier changes of its key.
  *
- * <p>Beside its predecessor, a change names the roots of a skew-binary list of its ancestors
- * (Myers, "An applicative random-access stack", 1983): trees of 2^level - 1 changes, the nearest
- * first, with rising levels. If the two trees nearest to a new change have the same height, the
- * change becomes the root of both; otherwise it starts a tree of its own:
+ * <p>In addition to its predecessor, a change links to the roots of a skew-binary list of its
+ * ancestors (Myers, "An applicative random-access stack", 1983). The list consists of trees of
+ * 2^level - 1 changes, nearest first and in order of increasing level. If the two trees nearest to
+ * a new change have the same height, the change becomes the root of both. Otherwise it starts a new
+ * tree:
  *
  * <pre>
  *   change     1   2   3   4   5   6   7   8
@@ -16,9 +17,9 @@ import java.util.Arrays;
  *   ancestors  -   1   -   3   4,3 3   -   7
  * </pre>
  *
- * <p>So n changes of a key need at most log2(n) ancestors, and the newest change at or below a
- * revision is found with O(log n) lookups, without a separate index. Ancestors at or below the
- * compact revision are dropped, because no read goes further back.
+ * <p>A key with n changes therefore needs at most log2(n) ancestor links per change, and finding
+ * the newest change at or below a revision takes O(log n) lookups without a separate index.
+ * Ancestors at or below the compact revision are dropped, because no read goes further back.
  */
 final class Links {
 
@@ -27,22 +28,20 @@ final class Links {
   private static final int LEVEL_BITS = 8;
   private static final int LEVEL_MASK = (1 << LEVEL_BITS) - 1;
 
-  /** Revision of the previous change of the key; 0 for none. */
+  /** Revision of the key's previous change, or 0 if there is none. */
   final long previousMain;
 
   final int previousSub;
 
-  /**
-   * Key and payload bytes of the previous version; 0 when there is none or when it is a tombstone.
-   */
+  /** Key and payload bytes of the previous version, or 0 if there is none or it is a tombstone. */
   final int previousBytes;
 
-  /** Level of the tree with this change as its root. */
+  /** Level of the tree rooted at this change. */
   final int level;
 
   /**
-   * Pairs, the nearest ancestor first: its main revision, then its sub and level packed into one
-   * number.
+   * Two elements per ancestor, nearest first: its main revision, then its sub revision and level
+   * packed into one number.
    */
   final long[] ancestors;
 
@@ -54,7 +53,7 @@ final class Links {
     this.ancestors = ancestors;
   }
 
-  /** The links of the change that follows {@code previous}. */
+  /** Returns the links for the change that follows {@code previous}. */
   static Links after(Row previous, long compactRevision) {
     Links before = previous.links();
     int previousBytes = previous.tombstone() ? 0 : previous.logicalBytes();

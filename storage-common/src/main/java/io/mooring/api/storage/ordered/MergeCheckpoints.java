@@ -6,10 +6,12 @@ import java.util.Arrays;
 import java.util.Iterator;
 
 /**
- * Positions of a merge pass, each with the newest revision that the history had when the pass was
- * there. The pass merges the keys above such a position later, and so with all their changes up to
- * that revision, or with newer ones. Positions and revisions rise together. Part of {@link
- * StoreMeta} and stored with it.
+ * Records the progress of a merge pass. Each checkpoint pairs a position (a key) with the newest
+ * revision in the history when the pass was at that position. The pass merges higher keys later, so
+ * their merged rows reflect at least all changes up to that revision. Positions and revisions
+ * increase together.
+ *
+ * <p>The checkpoints are stored as part of {@link StoreMeta}. Widths are in bytes.
  *
  * <pre>
  *   | count 4 | each: history through 8 | history weight 8 | position length 4 | position |
@@ -17,18 +19,21 @@ import java.util.Iterator;
  */
 final class MergeCheckpoints {
 
-  /** A longer position is not recorded, so that long keys do not make the stored record grow. */
+  /** Longer positions are not recorded, so that long keys do not inflate the stored record. */
   static final int MAX_POSITION_BYTES = 256;
 
   private static final int CHECKPOINT_BYTES = 2 * Long.BYTES + Integer.BYTES;
 
-  /** A position in key order and the history when the pass was there. */
+  /** A position in key order, and the state of the history when the pass was at that position. */
   @SuppressWarnings("ArrayRecordComponent") // never changed or compared
   record Checkpoint(byte[] position, long historyThrough, long historyWeight) {}
 
   private final ArrayDeque<Checkpoint> checkpoints = new ArrayDeque<>();
 
-  /** Adds a checkpoint. It replaces an earlier one at the same position, which proves less. */
+  /**
+   * Adds a checkpoint. It replaces an earlier one at the same position, which covers fewer
+   * revisions.
+   */
   void add(byte[] position, long historyThrough, long historyWeight) {
     if (position.length > MAX_POSITION_BYTES) {
       return;
@@ -40,7 +45,7 @@ final class MergeCheckpoints {
     checkpoints.add(new Checkpoint(position, historyThrough, historyWeight));
   }
 
-  /** Removes the checkpoints that prove nothing above a revision. */
+  /** Removes the checkpoints that cover no revision above {@code main}. */
   void dropThrough(long main) {
     Checkpoint first = checkpoints.peek();
     while (first != null && first.historyThrough() <= main) {
@@ -49,7 +54,7 @@ final class MergeCheckpoints {
     }
   }
 
-  /** History weight at the last checkpoint, or {@code otherwise} when there is none. */
+  /** Returns the history weight at the last checkpoint, or {@code otherwise} if there is none. */
   long lastWeight(long otherwise) {
     Checkpoint last = checkpoints.peekLast();
     return last == null ? otherwise : last.historyWeight();
@@ -65,7 +70,7 @@ final class MergeCheckpoints {
     checkpoints.clear();
   }
 
-  /** The checkpoints in rising order. */
+  /** Returns the checkpoints in ascending order. */
   Iterator<Checkpoint> iterator() {
     return checkpoints.iterator();
   }

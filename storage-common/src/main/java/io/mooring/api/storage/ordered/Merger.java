@@ -10,47 +10,48 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves the newest change of each key from the overlay into {@code latest} (or {@code dead} for
- * tombstones). It goes through the keys in order, in repeated passes, so that one transaction
- * touches neighbouring pages, and a key that changes often is written once per pass. Writer thread.
+ * Moves the newest change of each key from the overlay into {@code latest}, or into {@code dead}
+ * for tombstones. It makes repeated passes over the keys in order, so that a transaction touches
+ * adjacent pages and a hot key is written only once per pass. Writer thread only.
  *
- * <p>The overlay contains more than the rows to merge: rows that are merged but not yet removed by
- * the apply thread (they are {@code settled}), and changes that are newer than the stored history
- * (they lead to the changes that they replaced).
+ * <p>Besides the rows to merge, the overlay contains rows that are already merged but that the
+ * apply thread has not removed yet (marked {@code settled}), and changes that are newer than the
+ * stored history (which link to the changes they replaced).
  *
- * <p>Invariant: each change up to {@code mergedThrough} is merged, or a later change of its key is;
- * {@link UnmergedTracker} computes this revision. A pass starts with every change up to {@code
- * passFrom} either merged or waiting here. On its way it records checkpoints: its position, and the
- * newest revision of the history at that moment. Keys above that position are merged later, and so
- * with every change up to that revision. A start reads the history beginning at {@code
- * mergedThrough}, and uses the checkpoints to skip what is merged; see {@link StoreRecovery}.
+ * <p>Invariant: every change up to {@code mergedThrough} is merged, or a later change of its key
+ * is. {@link UnmergedTracker} computes this revision. When a pass starts, every change up to {@code
+ * passFrom} is either merged or waiting to be merged. As it advances, the pass records checkpoints,
+ * each consisting of its position and the newest revision in the history at that moment. Keys above
+ * that position are merged later, so their merged rows reflect every change up to that revision.
+ * Startup replays the history from {@code mergedThrough} and uses the checkpoints to skip merged
+ * changes; see {@link StoreRecovery}.
  *
- * <p>If keys are written in ascending order, a pass could follow them for ever, while new changes
- * of the keys that it has passed would never be merged. So a pass that lasts too long is replaced
- * by a new one when old changes are waiting.
+ * <p>If keys are written in ascending order, a pass could chase them forever, and new changes to
+ * the keys behind it would never be merged. A pass that takes too long while old changes are
+ * waiting is therefore restarted.
  */
 final class Merger {
 
   /**
-   * Number of checkpoints for an overlay's worth of history. Fewer checkpoints make a start replay
-   * more changes that are already merged.
+   * Number of checkpoints per overlay limit's worth of history. With fewer checkpoints, startup
+   * replays more changes that are already merged.
    */
   private static final int CHECKPOINTS = 64;
 
   /**
-   * Amount of history that a start may have to read, in halves of the overlay limit. A pass over an
-   * overlay full of random keys produces almost four. A smaller value keeps the overlay emptier, so
-   * each change costs more pages.
+   * How much history startup may have to replay, in halves of the overlay limit. A pass over an
+   * overlay full of random keys spans almost four halves. A smaller value keeps the overlay
+   * emptier, so each change costs more page writes.
    */
   private static final int REPLAY_HALVES = 3;
 
   /**
-   * Longest duration of a pass while older changes wait, in history bytes as a multiple of the
-   * overlay limit.
+   * Maximum duration of a pass while older changes are waiting, measured in history bytes as a
+   * multiple of the overlay limit.
    */
   private static final int LONGEST_PASS = 3;
 
-  /** With an overlay of this part of the keys, a pass changes about every other key. */
+  /** Store keys per overlay row. At this ratio, a pass updates about every other key. */
   private static final int KEYS_PER_ROW = 4;
 
   private static final int PREFETCH_ROWS = 32;
@@ -61,27 +62,27 @@ final class Merger {
   private final RecordCodec codec;
   private final Supplier<PersistentTree<Row>> overlay;
 
-  /** For eager profiles: the rows to merge in the next transactions. */
+  /** The rows to merge in the next transactions. Used only with eager profiles. */
   private final List<Row> incoming = new ArrayList<>();
 
   private final List<Row> merged = new ArrayList<>();
   private final List<Row> superseded = new ArrayList<>();
   private final UnmergedTracker unmerged;
 
-  /** Number and size of the rows that are not merged yet. */
+  /** Count and size of the rows that have not been merged yet. */
   private int unmergedRows;
 
   private long unmergedBytes;
 
-  /** Only written, so that the compiler does not remove the prefetch. */
+  /** Never read. It keeps the JIT compiler from eliminating the prefetch. */
   @SuppressWarnings("unused")
   private int prefetched;
 
   /**
-   * The overlay must contain exactly the rows to merge when the merger is created; later it may
-   * contain more.
+   * When the merger is created, the overlay must contain exactly the rows to merge. It may contain
+   * more later.
    *
-   * @param overlay returns the newest change of every key that is not merged yet
+   * @param overlay supplies the newest change of every key that has not been merged yet
    */
   Merger(
       OrderedProfile profile,
@@ -132,12 +133,11 @@ final class Merger {
     }
   }
 
-  /** Whether any change is not merged yet. */
   boolean hasUnmerged() {
     return unmergedRows > 0;
   }
 
-  /** The main revision below which everything is merged. Compaction must not go beyond it. */
+  /** Returns the main revision below which everything is merged. Compaction must not go past it. */
   long mergedBelow() {
     return unmergedRows == 0 ? Long.MAX_VALUE : meta.mergedThrough + 1;
   }
@@ -176,10 +176,10 @@ final class Merger {
   }
 
   /**
-   * How many rows the current transaction should merge: none while the overlay is filling, then as
-   * many as the transaction adds, and up to twice as many while a limit is exceeded.
+   * Returns how many rows the current transaction should merge: none while the overlay is filling
+   * up, then as many as the transaction adds, and up to twice as many while a limit is exceeded.
    *
-   * @param newChanges number of changes that the transaction appends to the history
+   * @param newChanges the number of changes that the transaction appends to the history
    */
   int quota(int newChanges) {
     int size = unmergedRows;
@@ -196,14 +196,17 @@ final class Merger {
     return replay > profile.overlayBytes() / 2 * REPLAY_HALVES ? newChanges : 0;
   }
 
-  /** A smaller store has fewer pages, so a smaller overlay brings as many changes to each. */
+  /**
+   * Returns the overlay's row limit. A smaller store has fewer pages, so a smaller overlay yields
+   * just as many changes per page.
+   */
   private int maxRows() {
     long rows = Math.max(meta.keyCount, profile.overlayRows()) / KEYS_PER_ROW;
     return (int) Math.min(profile.overlayRows(), rows);
   }
 
   /**
-   * Merges the next rows in key order. It stops at the end of the pass or when the transaction is
+   * Merges the next rows in key order, stopping at the end of the pass or when the transaction is
    * full.
    */
   void merge(StoreTxn txn, int rows) {
@@ -239,8 +242,8 @@ final class Merger {
   }
 
   /**
-   * The newest change of a key that the stored history contains. The overlay may be newer than the
-   * history.
+   * Returns the key's newest change that is in the stored history, or null if the overlay has no
+   * such change. The overlay may be ahead of the history.
    */
   private @Nullable Row inHistory(Row newest) {
     Row row = newest;
@@ -251,8 +254,8 @@ final class Merger {
   }
 
   /**
-   * Merges all waiting rows in key order, for eager profiles. Rows that were replaced meanwhile are
-   * skipped.
+   * Merges the waiting rows in key order, skipping those that have been replaced in the meantime.
+   * Used with eager profiles.
    */
   private void mergeIncoming(StoreTxn txn) {
     incoming.removeIf(row -> row.settled);
@@ -282,8 +285,8 @@ final class Merger {
   }
 
   /**
-   * Neighbours in key order are scattered in memory. These loads do not depend on each other, so
-   * the processor waits for all of them at once.
+   * Rows that are adjacent in key order are scattered in memory. These loads are independent of
+   * each other, so the CPU overlaps their cache misses.
    */
   private void prefetch(List<Row> rows, int from, int to) {
     int sum = 0;
@@ -294,7 +297,7 @@ final class Merger {
     prefetched = sum;
   }
 
-  /** Writes a version without history, which comes from a transfer in key order. */
+  /** Writes a version that has no history. A transfer supplies these in key order. */
   void seed(StoreTxn txn, Row row) {
     txn.put(Space.LATEST, row.key, codec.encode(row, false, 0));
     row.settled = true;
@@ -316,7 +319,7 @@ final class Merger {
     }
   }
 
-  /** The rows merged since the last call. */
+  /** Returns the rows merged since the last call. */
   Row[] takeMerged() {
     Row[] taken = merged.toArray(new Row[0]);
     merged.clear();
@@ -324,7 +327,8 @@ final class Merger {
   }
 
   /**
-   * The rows that later changes have replaced since the last call, so that they are never merged.
+   * Returns the rows that later changes have superseded since the last call. They will never be
+   * merged.
    */
   Row[] takeSuperseded() {
     Row[] taken = superseded.toArray(new Row[0]);
@@ -332,7 +336,7 @@ final class Merger {
     return taken;
   }
 
-  /** Heap size of the rows that are not merged yet. */
+  /** Returns the heap size of the rows that have not been merged yet. */
   long unmergedBytes() {
     return unmergedBytes;
   }

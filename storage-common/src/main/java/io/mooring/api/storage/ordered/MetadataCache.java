@@ -5,13 +5,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write-through cache of what a put or a delete needs to know about the version that it replaces:
- * everything but the value. A hit spares the apply thread a walk of the overlay and a read of the
- * store, which together cost as much as the rest of a put.
+ * A write-through cache of the metadata (everything but the value) that a put or delete needs about
+ * the version it replaces. A hit saves the apply thread an overlay search and a store read, which
+ * together cost as much as the rest of a put.
  *
- * <p>It is a hash table whose entries are packed into one array for each bucket. So a lookup misses
- * the processor's cache about twice, and an overwrite leaves nothing for the garbage collector. A
- * bucket grows with its entries up to {@link #MAX_BUCKET_BYTES}, and then evicts its oldest ones.
+ * <p>The cache is a hash table that packs each bucket's entries into a single array. A lookup
+ * therefore causes about two CPU cache misses, and an overwrite creates no garbage. A bucket grows
+ * up to {@link #MAX_BUCKET_BYTES}, and then evicts its oldest entries.
  *
  * <pre>
  *   bucket  | slots: tag 1, entry length 1 | entries, in the order of their slots | free |
@@ -19,29 +19,35 @@ import org.jspecify.annotations.Nullable;
  *           | level | ancestor count | per ancestor: main - its main, its sub and level |
  * </pre>
  *
- * <p>Numbers are varints. The tag is a byte of the key's hash. Length 0 marks the first free slot.
+ * <p>Numbers are varints unless a width in bytes is given. The tag is one byte of the key's hash.
+ * An entry length of 0 marks the first free slot.
  *
- * <p>Invariant: an entry describes the newest change of its key, including those of the open batch,
- * and that change is no tombstone. Nothing is stored, so a start begins with an empty cache. Apply
- * thread.
+ * <p>Invariant: an entry describes the newest change of its key, including changes in the open
+ * batch, and that change is not a tombstone. The cache is not persisted, so it is empty at startup.
+ * Apply thread only.
  */
 final class MetadataCache {
 
   private static final int MIN_BUCKET_BYTES = 64;
   private static final int MAX_BUCKET_BYTES = 1024;
 
-  /** The header of a bucket's array, and the reference to it. */
+  /** The array header of a bucket, plus the reference to the array. */
   private static final int BUCKET_OVERHEAD_BYTES = 24;
 
-  /** A bucket has one slot for so many of its bytes. */
   private static final int BYTES_PER_SLOT = 32;
 
   private static final int SLOT_BYTES = 2;
 
-  /** Lengths are rounded up to this, so that most new versions fit the entry of the old one. */
+  /**
+   * Entry lengths are rounded up to a multiple of this, so that most new versions fit in the old
+   * version's entry.
+   */
   private static final int ALIGNMENT = 4;
 
-  /** Its length must fit into a byte. Versions with longer keys are not cached. */
+  /**
+   * An entry's length must fit in one byte. Versions whose keys are too long for that are not
+   * cached.
+   */
   private static final int MAX_ENTRY_BYTES = 256 - ALIGNMENT;
 
   private static final int FIXED_VARINTS = 8;
@@ -51,7 +57,7 @@ final class MetadataCache {
   private final ByteCursor writer = new ByteCursor();
   private final ByteCursor reader = new ByteCursor();
 
-  /** Where the entry begins that {@link #find} has found. */
+  /** The offset of the entry that {@link #find} last found. */
   private int foundOffset;
 
   private long usedBytes;
@@ -62,8 +68,8 @@ final class MetadataCache {
   }
 
   /**
-   * The newest version of a key, or null if it is not cached. The row has no payload, and of its
-   * links only what {@link Links#after} needs.
+   * Returns the newest version of a key, or null if it is not cached. The row has no payload, and
+   * its links contain only what {@link Links#after} needs.
    */
   @Nullable Row get(byte[] key) {
     long hash = hash(key);
@@ -90,7 +96,8 @@ final class MetadataCache {
 
   /** Records the newest change of a key. */
   void update(Row row) {
-    // Only the overlay and the store know when a tombstone in the store is gone.
+    // Don't cache a key that may have a stored tombstone: only the overlay and the store know when
+    // it has been removed.
     if (row.tombstone() || row.deadBefore || !encode(row)) {
       remove(row.key);
       return;
@@ -109,7 +116,6 @@ final class MetadataCache {
     append(index, tagOf(hash));
   }
 
-  /** Forgets a key. */
   void remove(byte[] key) {
     long hash = hash(key);
     int index = indexOf(hash);
@@ -124,12 +130,16 @@ final class MetadataCache {
     }
   }
 
-  /** Memory in use. Any thread; the value may be slightly old. */
+  /**
+   * Returns the memory in use. May be called on any thread, but the value may be slightly stale.
+   */
   long usedBytes() {
     return usedBytes;
   }
 
-  /** Writes the entry of a row to {@link #writer}, and returns whether it is short enough. */
+  /**
+   * Encodes a row's entry into {@link #writer}, and returns whether it is short enough to cache.
+   */
   private boolean encode(Row row) {
     if (row.key.length > MAX_ENTRY_BYTES) {
       return false;
@@ -155,7 +165,7 @@ final class MetadataCache {
     return out.position <= MAX_ENTRY_BYTES;
   }
 
-  /** Returns the slot of a key, and sets {@link #foundOffset}. */
+  /** Returns a key's slot and sets {@link #foundOffset}, or returns {@link #NOT_FOUND}. */
   private int find(byte[] bucket, byte[] key, long hash) {
     byte tag = tagOf(hash);
     int offset = slotsEnd(bucket);
@@ -178,7 +188,10 @@ final class MetadataCache {
     return Arrays.equals(bucket, offset + 1, keyEnd, key, 0, key.length);
   }
 
-  /** Adds the entry in {@link #writer} to a bucket, which grows or evicts until it has room. */
+  /**
+   * Appends the entry in {@link #writer} to a bucket, growing the bucket or evicting entries to
+   * make room.
+   */
   private void append(int index, byte tag) {
     int length = (writer.position + ALIGNMENT - 1) & -ALIGNMENT;
     byte[] bucket = buckets[index];
@@ -241,7 +254,9 @@ final class MetadataCache {
     return (byte) (hash >>> (Integer.SIZE - Byte.SIZE));
   }
 
-  /** Keys that collide on purpose evict only each other, and what shares their bucket. */
+  /**
+   * A weak hash is enough: deliberately colliding keys evict only the entries in their own bucket.
+   */
   private static long hash(byte[] key) {
     return Arrays.hashCode(key) * 0x9e3779b97f4a7c15L;
   }

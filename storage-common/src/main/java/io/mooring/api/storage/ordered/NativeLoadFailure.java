@@ -3,16 +3,16 @@ package io.mooring.api.storage.ordered;
 import io.mooring.api.os.OperatingSystem;
 import io.mooring.api.storage.EngineException;
 
-/** Explains to an operator why the native library of a store did not load. */
+/** Explains to an operator why a store's native library failed to load. */
 public final class NativeLoadFailure {
 
   private NativeLoadFailure() {}
 
   /**
-   * Returns the fault, with a message of one line.
+   * Returns the exception to throw, which has a one-line message.
    *
-   * @param engine name of the engine
-   * @param thrown what the Java binding of the library threw
+   * @param engine the engine's name
+   * @param thrown the exception thrown by the library's Java binding
    */
   public static EngineException of(String engine, Throwable thrown) {
     Throwable root = thrown;

@@ -18,13 +18,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write batch of the apply thread. It writes only to its own copy of the heap state, which no
- * reader sees before the commit. It reads the store only when the heap does not know the version
- * that a change replaces.
+ * The apply thread's write batch. It writes only to its own copy of the heap state, which readers
+ * cannot see until the commit. It reads the store only if the version that a change replaces is not
+ * known on the heap.
  */
 final class OrderedBatch extends StoreReads implements WriteBatch {
 
-  /** A delete of a range reads a page of at most 1,000 keys before it deletes them. */
+  /** A range delete reads a page of at most 1,000 keys before deleting them. */
   private static final int WALKED_ROWS = 1_024;
 
   private final OrderedEngine engine;
@@ -45,15 +45,15 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
 
   private @Nullable Row lastLookup;
 
-  /** The last row found in the {@link MetadataCache}, until the next change. */
+  /** The last row found in the {@link MetadataCache}. Cleared by the next change. */
   private @Nullable Row lastMetadata;
 
-  /** The last row found in the store, for the same reason. */
+  /** The last row found in the store, kept for the write that usually follows. */
   private @Nullable Row cachedNewest;
 
   /**
-   * The first stored rows of the last range, in key order. Without them, a delete of the range
-   * would look up each key in the store again, which costs more than all the rest.
+   * The first stored rows of the last range read, in key order. Without them, a range delete would
+   * look up each key in the store again, which would cost more than the rest of the delete.
    */
   private final ArrayDeque<Row> walked = new ArrayDeque<>();
 
@@ -84,7 +84,8 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     checkRise(at);
     Row previous = newestChange(key, version == 1);
     boolean alive = previous != null && !previous.tombstone();
-    // A transfer contains changes at the compact revision without the versions that they replaced.
+    // A transfer contains the changes at the compact revision but not the versions they replaced,
+    // so the previous version may be missing.
     if (previous != null && alive != (version > 1)) {
       throw new IllegalStateException(
           "version " + version + " does not follow the stored version of the key");
@@ -133,7 +134,8 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   private void add(Row described) {
     Row row = engine.slabs().add(described, codec.encodeNew(described));
     row.replaced = overlay.put(row.key, row);
-    // A store that is being loaded stands beside the live one, whose caches have the memory.
+    // Don't cache while loading a store: the live store is still open, and its caches are using
+    // that memory.
     if (base.state().appliedIndex() > 0) {
       engine.metadata().update(described);
       lastMetadata = null;
@@ -207,7 +209,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
             overlay.freeze(),
             tail.window(),
             tables.freeze(),
-            // Nothing is counted while a transfer is loaded, so seeds are not either.
+            // Keys are not counted while a transfer is loading, so seeds reset the counts.
             seeds.isEmpty() ? counts.freeze() : base.counts().cleared(),
             seeds.isEmpty() ? base.checkpoints() : CountCheckpoints.NONE,
             base.epoch());
@@ -215,7 +217,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     return state;
   }
 
-  /** The changes of this batch for the writer thread. */
+  /** Returns this batch's changes as a commit for the writer thread. */
   Backlog.PendingCommit pending(long sequence, EngineState state) {
     return new Backlog.PendingCommit(
         sequence,
@@ -301,7 +303,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     if (cachedNewest == null || !Arrays.equals(cachedNewest.key, key)) {
       Row next = walked.peek();
       while (next != null && Arrays.compareUnsigned(next.key, key) < 0) {
-        walked.remove(); // the metadata cache has answered for it
+        walked.remove(); // this key was served from the metadata cache
         next = walked.peek();
       }
       boolean isNext = next != null && Arrays.equals(next.key, key);
@@ -342,7 +344,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   void seen(Row row) {
 
     if (!row.tombstone()) {
-      cachedNewest = row; // the put that follows needs it again
+      cachedNewest = row; // the put that follows will need it
     }
   }
 

@@ -17,13 +17,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The multi-version engine over an {@link OrderedStore}.
+ * An {@link MvccEngine} built on an {@link OrderedStore}.
  *
- * <p>A commit touches only the heap: it publishes a new {@link HeapState} and passes the changes to
- * the writer thread. The writer puts many commits into one store transaction. It appends their
- * changes to the store's history, and it merges the newest change of each key into {@code latest}
- * later, in key order. After the transaction, the apply thread removes from the heap state what the
- * store now contains.
+ * <p>A commit touches only the heap: it publishes a new {@link HeapState} and queues the changes
+ * for the writer thread. The writer combines many commits into one store transaction. It appends
+ * their changes to the store's history, and later merges the newest change of each key into {@code
+ * latest}, in key order. After a transaction, the apply thread trims the rows that the store now
+ * contains from the heap state.
  *
  * <pre>
  *   apply thread ── HeapState (volatile) ──► readers: heap state first, then a store view
@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 public final class OrderedEngine implements MvccEngine {
 
   /**
-   * Smallest number of rows that one call removes from the overlay. After a batch it is at least
-   * twice the size of the batch. The writer merges at most that many rows for a batch, so removing
+   * Minimum number of rows that one call may trim from the overlay. After a batch, the limit is at
+   * least twice the batch size. The writer merges no more rows than that per batch, so trimming
    * never falls behind.
    */
   private static final int TRIM_ROWS = 1024;
@@ -56,7 +56,10 @@ public final class OrderedEngine implements MvccEngine {
   private final long transactionBytes;
   private final long maxExcessBytes;
 
-  /** Scanning this many changes costs about as much as the two ends of a counted range. */
+  /**
+   * Number of changes between count checkpoints. Scanning them costs about as much as scanning the
+   * two ends of a counted range.
+   */
   private final int checkpointChanges;
 
   private final AtomicInteger openSnapshots = new AtomicInteger();
@@ -64,23 +67,23 @@ public final class OrderedEngine implements MvccEngine {
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /**
-   * The store is closed, so open snapshots are unusable too. Until then {@link #close} waits for
-   * them.
+   * Set once the store is closed, which makes open snapshots unusable too. Until then, {@link
+   * #close} waits for them.
    */
   private volatile boolean storeClosed;
 
   private volatile HeapState heap;
 
   /**
-   * The overlay that the writer merges from. It is that of {@link #heap}, or newer while a commit
-   * of seeds waits for the store.
+   * The overlay that the writer merges from. This is the overlay of {@link #heap}, or a newer one
+   * while a commit with seeds is waiting for the store.
    */
   private volatile PersistentTree<Row> writerOverlay;
 
-  /** Highest durable index that was reported to the listener. */
+  /** The highest durable index reported to the listener. */
   private volatile long reportedIndex;
 
-  // The following fields belong to the apply thread.
+  // The following fields are confined to the apply thread.
   private final RecordCodec applyCodec;
 
   private final KeyFilter filter;
@@ -96,9 +99,9 @@ public final class OrderedEngine implements MvccEngine {
   private long sequence;
 
   /**
-   * What commits had beyond {@link #transactionBytes}. The writer merges no more than that with a
-   * commit, and the rest only when it is idle. So a series of large commits would fill the heap if
-   * no batch ever waited for it.
+   * The total by which commits have exceeded {@link #transactionBytes}. The writer merges at most
+   * that many bytes per commit, and the rest only when it is idle. A series of large commits would
+   * therefore fill the heap unless a batch occasionally waited for the merge.
    */
   private long excessBytes;
 
@@ -116,7 +119,7 @@ public final class OrderedEngine implements MvccEngine {
     this.store = store;
     transactionBytes = profile.transactionBytes();
     checkpointChanges = 2 * profile.partKeys();
-    // A backlog of the default size means a large heap, which can spare more than that.
+    // A default-sized backlog implies a large heap, which can afford a higher limit.
     maxExcessBytes =
         config.maxBacklogBytes() < EngineConfig.DEFAULT_MAX_BACKLOG_BYTES
             ? config.maxBacklogBytes()
@@ -149,9 +152,9 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   /**
-   * Opens an engine over a store and starts its writer thread. Opening replays the part of the
-   * history that {@code latest} does not contain, which is limited by the size of the overlay.
-   * Closing the engine closes the store.
+   * Opens an engine on a store and starts its writer thread. Opening replays the history that has
+   * not been merged into {@code latest}, which is bounded by the overlay size. Closing the engine
+   * closes the store.
    *
    * @param name the provider's name
    */
@@ -161,7 +164,8 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   /**
-   * Opens an engine with a writer thread, and with a layout other than {@link ValueLayout#INLINE}.
+   * Like {@link #open(String, EngineConfig, OrderedProfile, OrderedStore)}, but uses the given
+   * value layout instead of {@link ValueLayout#INLINE}.
    */
   public static OrderedEngine open(
       String name,
@@ -173,15 +177,19 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   /**
-   * Opens an engine without a thread. {@link #write} does the writer's work, so a simulator decides
-   * when it happens. It reads no clock either, and is never cold.
+   * Opens an engine without a writer thread. Calls to {@link #write} do the writer's work, which
+   * lets a simulator control when it happens. The engine also never reads the clock, and is never
+   * cold.
    */
   public static OrderedEngine openWithoutThread(
       String name, EngineConfig config, OrderedProfile profile, OrderedStore store) {
     return openWithoutThread(name, config, profile, ValueLayout.INLINE, store);
   }
 
-  /** Opens an engine without a thread, and with a layout other than {@link ValueLayout#INLINE}. */
+  /**
+   * Like {@link #openWithoutThread(String, EngineConfig, OrderedProfile, OrderedStore)}, but uses
+   * the given value layout instead of {@link ValueLayout#INLINE}.
+   */
   public static OrderedEngine openWithoutThread(
       String name,
       EngineConfig config,
@@ -225,7 +233,9 @@ public final class OrderedEngine implements MvccEngine {
     }
   }
 
-  /** Runs one transaction of an engine without a thread, if there is work. */
+  /**
+   * Runs one store transaction, if there is work to do. Only for engines without a writer thread.
+   */
   public void write() {
     writer.step();
   }
@@ -269,7 +279,7 @@ public final class OrderedEngine implements MvccEngine {
     return begun;
   }
 
-  /** Publishes the state after a batch and passes the changes to the writer. Apply thread. */
+  /** Publishes the state after a batch and queues its changes for the writer. Apply thread only. */
   void commit(HeapState next, OrderedBatch committed) {
     releaseApplyView();
     batch = null;
@@ -292,8 +302,8 @@ public final class OrderedEngine implements MvccEngine {
       heap = next;
       backlog.add(pending);
     } else {
-      // Seeds have no place in the tail. Once a later change hides a seed, only the store can
-      // return it, so the store must have it before the state is published.
+      // Seeds are not in the tail, so once a later change hides a seed, it can be read only from
+      // the store. The store must therefore contain it before the state is published.
       backlog.add(pending);
       backlog.awaitWritten();
       heap = next;
@@ -308,8 +318,8 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   /**
-   * The store view that the apply thread uses within a batch. It contains everything that was
-   * removed from the heap before the batch.
+   * Returns the store view that the apply thread uses during a batch. It contains everything that
+   * was trimmed from the heap before the batch began.
    */
   StoreView applyView() {
     StoreView view = applyView;
@@ -338,7 +348,10 @@ public final class OrderedEngine implements MvccEngine {
     return trimmer.hasWork() || heap.counts().hasWork(heap.state());
   }
 
-  /** Takes a small step towards complete {@link KeyCounts}, and checkpoints complete ones. */
+  /**
+   * Advances the {@link KeyCounts} by one small step or, if they are complete, adds a checkpoint
+   * when one is due.
+   */
   private void countKeys() {
     if (heap.counts().hasWork(heap.state())) {
       try (Snapshot snapshot = snapshot()) {
@@ -350,8 +363,8 @@ public final class OrderedEngine implements MvccEngine {
     }
   }
 
-  /** Removes a limited number of rows that the store contains from the heap state. */
-  @SuppressWarnings("ReferenceEquality") // identity is meant
+  /** Removes up to {@code maxRows} rows from the heap state that the store already contains. */
+  @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   private void trim(int maxRows) {
     HeapState trimmed = trimmer.trim(heap, writtenBytes - writer.reclaimedBytes(), maxRows);
     if (trimmed != heap) {
@@ -362,15 +375,15 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   /**
-   * The newest change of every key that may be missing in {@code latest}, including all commits
-   * that were passed to the writer. Any thread may call it, but only the writer knows which rows
-   * still own their memory.
+   * Returns the newest change of every key for which {@code latest} may be out of date, including
+   * all commits queued for the writer. May be called on any thread, but only the writer knows which
+   * rows still own their slab memory.
    */
   PersistentTree<Row> writerOverlay() {
     return writerOverlay;
   }
 
-  /** Receives the result of a store transaction. Writer thread. */
+  /** Receives the result of a store transaction. Writer thread only. */
   void flushed(Trimmer.FlushResult done) {
     trimmer.add(done);
   }
@@ -385,8 +398,9 @@ public final class OrderedEngine implements MvccEngine {
         boolean entered = true;
         try {
           StoreView view = store.view();
-          // Compaction may have started between the two steps to remove history that this state can
-          // still read. One check is enough: what is removed after it is still part of the view.
+          // Between fetching the heap state and opening the view, compaction may have started to
+          // remove history that this state can read. One check is enough, because anything removed
+          // later remains visible in the view.
           long readableFrom = writer.removedBelow();
           if (readableFrom <= Math.max(1, root.state().compactRevision()) && !hasNewerRows(root)) {
             entered = false;
@@ -407,19 +421,18 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   /**
-   * Whether a view that was just opened may have rows of small tables that are newer than a heap
-   * state. Reads filter newer versions of keys by their revision, but these rows have none.
+   * Returns whether a newly opened view may contain small-table rows that are newer than a heap
+   * state. Reads filter out newer key versions by revision, but table rows have no revision.
    */
   private boolean hasNewerRows(HeapState root) {
     long index = root.state().appliedIndex();
-    // While a commit of seeds waits for the store, there is no newer heap state to take instead.
+    // While a commit with seeds is waiting for the store, there is no newer heap state to retry
+    // with.
     return writer.writtenIndex() > index && heap.state().appliedIndex() > index;
   }
 
-  /**
-   * The newest heap state. The caller is counted as a reader of its epoch and must leave the epoch.
-   */
-  @SuppressWarnings("ReferenceEquality") // identity is meant
+  /** Returns the newest heap state after entering its epoch. The caller must leave the epoch. */
+  @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   private HeapState enterHeap() {
     while (true) {
       HeapState root = heap;
@@ -502,10 +515,10 @@ public final class OrderedEngine implements MvccEngine {
   @Override
   public void releaseSpace(long freeBytes) {
     if (backlog.notDurableBytes() < freeBytes / 2) {
-      sync(); // so that the log can be truncated
+      sync(); // so that the Raft log can be truncated
     }
-    // The store has each live version up to twice, and writes both before it deletes old files.
-    // What an open snapshot can read stays on the disk, too.
+    // The store contains up to two copies of each live version, and rewrites both before it deletes
+    // the old files. Anything that an open snapshot can read also stays on disk.
     if (heap.state().logicalBytes() < freeBytes / 4 && openSnapshots.get() == 0) {
       store.compact();
     }
@@ -533,8 +546,9 @@ public final class OrderedEngine implements MvccEngine {
   public EngineStats stats() {
     OrderedStore.Sizes sizes = closed.get() ? new OrderedStore.Sizes(0, 0, 0, 0) : store.sizes();
     long notDurableBytes = backlog.notDurableBytes();
-    // Rows that are durable in the history are written again, to pages that may be half empty.
-    // Those that wait for the writer are not in its overlay yet, and are written twice, too.
+    // Overlay rows that are already durable in the history will be written again, to pages that may
+    // be half empty. Rows waiting for the writer are not in its overlay yet, and will also be
+    // written twice.
     long unwrittenBytes = notDurableBytes + backlog.waitingBytes() + 2 * writer.overlayBytes();
     return new EngineStats(
         sizes.allocatedBytes(),
@@ -563,9 +577,9 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   /**
-   * Reports a fault of stored data to the listener, once, and stops writes.
+   * Reports the first storage failure to the listener and stops writes.
    *
-   * @return the same fault, for the caller to throw
+   * @return the same exception, for the caller to throw
    */
   EngineException reportFault(EngineException fault) {
     if (fault.kind() != EngineException.Kind.CLOSED && failed.compareAndSet(false, true)) {
@@ -593,22 +607,24 @@ public final class OrderedEngine implements MvccEngine {
     return cache;
   }
 
-  /** Holds the records of new rows. Apply thread. */
+  /** Returns the allocator for the records of new rows. Apply thread only. */
   SlabAllocator slabs() {
     return slabs;
   }
 
-  /** Describes the versions that writes replace. Apply thread. */
+  /** Returns the metadata cache. Apply thread only. */
   MetadataCache metadata() {
     return metadata;
   }
 
-  /** Tells which keys do not exist. Apply thread. */
+  /** Returns the Bloom filter of existing keys. Apply thread only. */
   KeyFilter filter() {
     return filter;
   }
 
-  /** The main revision below which history may be missing in any view that is already open. */
+  /**
+   * Returns the main revision below which history may be missing from a view that is already open.
+   */
   long removedBelow() {
     return writer.removedBelow();
   }
@@ -617,12 +633,15 @@ public final class OrderedEngine implements MvccEngine {
     return writer.highestDead();
   }
 
-  /** The logical bytes that compaction has removed in the whole life of the store. Any thread. */
+  /**
+   * Returns the logical bytes that compaction has removed over the store's lifetime. May be called
+   * on any thread.
+   */
   public long reclaimedBytes() {
     return writer.reclaimedBytes();
   }
 
-  /** Main revision of the last change committed. Apply thread. */
+  /** Returns the main revision of the last committed change. Apply thread only. */
   long lastChangeMain() {
     return lastChangeMain;
   }
@@ -646,7 +665,7 @@ public final class OrderedEngine implements MvccEngine {
     }
   }
 
-  /** Whether the store is closed, so that even open snapshots are unusable. */
+  /** Whether the store is closed, in which case even open snapshots are unusable. */
   boolean storeClosed() {
     return storeClosed;
   }

@@ -3,21 +3,24 @@ package io.mooring.api.storage.ordered;
 import io.mooring.api.storage.EngineOption;
 
 /**
- * Tuning of the engine for one kind of byte store. Take one from {@link #lazy} or {@link #eager}.
+ * Tunes the engine for one kind of byte store. Create a profile with {@link #lazy} or {@link
+ * #eager}.
  *
- * @param overlayRows number of newest rows that may wait on the heap until they are merged in key
- *     order; 0 for a store that handles random writes well, where every row is merged with its
- *     commit
+ * @param overlayRows the maximum number of rows that may wait on the heap to be merged in key
+ *     order. 0 merges every row with its commit, which suits a store that handles random writes
+ *     well
  * @param overlayBytes the same limit in bytes
- * @param transactionRows largest number of changes in one store transaction
+ * @param transactionRows the maximum number of changes in one store transaction
  * @param transactionBytes the same limit in bytes
- * @param transactionNs target duration of a store transaction; the writer adapts its size to it
- * @param lingerNs how long a single commit waits for further commits before it is written
- * @param heapCacheBytes nominal size of the caches on the heap; see {@link #CACHE_BYTES}. Without
- *     that option, the cache of metadata may grow to this size if all caches stay within 1/32 of
- *     the heap
- * @param slabBytes size of the buffers that hold rows which are not merged yet
- * @param partKeys smallest number of keys in a part of the key space whose keys are counted
+ * @param transactionNs the target duration of a store transaction; the writer adapts the
+ *     transaction size to meet it
+ * @param lingerNs how long a commit waits for more commits before it is written
+ * @param heapCacheBytes the nominal size of the heap caches; see {@link #CACHE_BYTES}. If that
+ *     option is not set, the metadata cache may grow to this size, provided that all caches
+ *     together stay within 1/32 of the heap
+ * @param slabBytes the size of each buffer that holds unmerged rows
+ * @param partKeys the minimum number of keys in each of the parts into which the key space is
+ *     divided for counting
  */
 public record OrderedProfile(
     int overlayRows,
@@ -31,19 +34,19 @@ public record OrderedProfile(
     int partKeys) {
 
   /**
-   * Overlay of a {@link #lazy} store when the heap is large enough. A larger overlay makes merging
-   * cheaper, because more changes fall on the same page: with P pages in {@code latest} and K
-   * changes in one pass over all keys (about twice the rows of the overlay), a change writes P/K x
-   * (1 - e^(-K/P)) pages.
+   * The overlay size for a {@link #lazy} store, provided that the heap is large enough. A larger
+   * overlay makes merging cheaper, because more changes land on the same page. With P pages in
+   * {@code latest} and K changes per pass over all keys (about twice the overlay's row count), each
+   * change writes P/K x (1 - e^(-K/P)) pages.
    */
   public static final long LAZY_OVERLAY_BYTES = 64L << 20;
 
   private static final long MIB = 1 << 20;
 
   /**
-   * The option {@code cache-bytes}, for a provider that lets users set {@link #heapCacheBytes}. The
-   * caches fill half of it: a quarter for rows, and an eighth each for the filter of keys and for
-   * the metadata of written keys.
+   * The {@code cache-bytes} option, for providers that let users set {@link #heapCacheBytes}. The
+   * caches use half of this size: a quarter for rows, an eighth for the key filter, and an eighth
+   * for the metadata of written keys.
    */
   public static final EngineOption<Long> CACHE_BYTES =
       EngineOption.bytes(
@@ -57,21 +60,21 @@ public record OrderedProfile(
 
   private static final int SLAB_BYTES = 256 << 10;
 
-  /** Counting two half parts, at the ends of a range, takes about 0.2 ms. */
+  /** Scanning two half parts, one at each end of a range, takes about 0.2 ms. */
   private static final int PART_KEYS = 512;
 
   /**
-   * Sets every component.
+   * Creates a profile from explicit values.
    *
-   * @deprecated Use {@link #lazy} or {@link #eager}. The components follow the engine's internals,
-   *     and only those two methods choose values that suit each release.
+   * @deprecated Use {@link #lazy} or {@link #eager}. The components depend on the engine's
+   *     internals, and only those two methods choose suitable values for each release.
    */
   @Deprecated(since = "0.2.0")
   public OrderedProfile {}
 
   /**
-   * For a store that writes neighbouring keys more cheaply than scattered ones, as LMDB and RocksDB
-   * do: changes are merged later, in key order.
+   * Returns a profile that defers merging changes and then merges them in key order. Use it for a
+   * store that writes adjacent keys more cheaply than scattered ones, as LMDB and RocksDB do.
    */
   public static OrderedProfile lazy(long heapCacheBytes, long overlayBytes) {
     return new OrderedProfile(
@@ -87,8 +90,8 @@ public record OrderedProfile(
   }
 
   /**
-   * For a store that handles scattered writes well, or to save the memory of the overlay: changes
-   * are merged with their commit.
+   * Returns a profile that merges changes as their commit is written. Use it for a store that
+   * handles random writes well, or to save the overlay's memory.
    */
   public static OrderedProfile eager(long heapCacheBytes) {
     return new OrderedProfile(

@@ -7,7 +7,10 @@ import io.mooring.api.storage.tree.TreeCursor;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A read view of one commit: a heap state and a store view, which later commits do not change. */
+/**
+ * A read view of one commit. It combines a heap state and a store view, neither of which is
+ * affected by later commits.
+ */
 final class OrderedSnapshot extends StoreReads implements Snapshot {
 
   private final OrderedEngine engine;
@@ -18,8 +21,8 @@ final class OrderedSnapshot extends StoreReads implements Snapshot {
   private boolean closed;
 
   /**
-   * Takes over the view. The caller opened it after taking the heap state, and read both limits
-   * after opening it.
+   * Takes ownership of the view. The caller must fetch the heap state, then open the view, and then
+   * read {@code readableFrom} and {@code highestDead}, in that order.
    */
   OrderedSnapshot(
       OrderedEngine engine,

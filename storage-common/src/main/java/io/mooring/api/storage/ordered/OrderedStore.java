@@ -4,36 +4,38 @@ import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.FileCheck;
 
 /**
- * An ordered byte store with atomic transactions and consistent read views. This is all that {@code
+ * An ordered byte store with atomic transactions and consistent read views. This is all that {@link
  * OrderedEngine} needs from LMDB or RocksDB.
  *
- * <p>Keys are ordered as unsigned bytes, have at least 1 byte, and may be as long as {@link Space}
- * says. Values may be empty. The engine's values contain checksums, so a store needs none of its
- * own.
+ * <p>Keys are sorted as unsigned bytes and are at least 1 byte long; {@link Space} gives their
+ * maximum length. Values may be empty. The engine's values contain checksums, so the store does not
+ * need its own.
  *
- * <p>Threads: one writer thread calls {@link #begin}, the transaction and {@link #startFlush}. Any
- * thread may open a view; one thread at a time uses it. Faults are {@link EngineException}s: {@code
- * FULL} when the device is full or a limit of the store is reached, {@code IO}, {@code CORRUPT},
- * and {@code CLOSED} for every use after close, which must never reach native code.
+ * <p>A single writer thread calls {@link #begin}, the transaction's methods and {@link
+ * #startFlush}. Any thread may open a view, but only one thread at a time uses it.
+ *
+ * <p>Errors are thrown as {@link EngineException}, of kind {@code FULL} if the device is full or
+ * the store has reached one of its limits, {@code IO}, {@code CORRUPT}, or {@code CLOSED} for any
+ * use after close. A call after close must never reach native code.
  */
 public interface OrderedStore extends AutoCloseable {
 
-  /** Receives reports of a store, on any of its threads. */
+  /** Receives a store's notifications, which may arrive on any of its threads. */
   interface Listener {
 
     /**
-     * A crash would keep all transactions that were committed with this sequence number or a lower
-     * one. The value only rises.
+     * Reports that all transactions committed with this sequence number or a lower one would
+     * survive a crash. The value never decreases.
      */
     void durable(long sequence);
 
-    /** A background thread of the store met a fault that it cannot recover from. */
+    /** Reports an unrecoverable error on one of the store's background threads. */
     void failed(EngineException cause);
   }
 
   /**
-   * Returns a store without rows, which takes no transaction. In {@link
-   * io.mooring.api.storage.EngineProvider#openReadOnly} it stands for one that is not created yet.
+   * Returns an empty, read-only store. {@link io.mooring.api.storage.EngineProvider#openReadOnly}
+   * can use it in place of a store that has not been created yet.
    */
   static OrderedStore empty() {
     return new EmptyStore();
@@ -42,72 +44,74 @@ public interface OrderedStore extends AutoCloseable {
   /** Sets the listener. Called once, before the first transaction. */
   void listen(Listener listener);
 
-  /** Opens the write transaction. There is only one at a time. */
+  /** Opens a write transaction. Only one is open at a time. */
   StoreTxn begin();
 
   /**
-   * Opens a read view of all transactions committed so far, or reuses a pooled one. This must be
-   * cheap: the engine opens a view for each read.
+   * Opens a read view of all transactions committed so far. The view may come from a pool. This
+   * must be cheap, because the engine opens a view for every read.
    */
   StoreView view();
 
   /**
-   * Starts to make all committed transactions durable, without waiting. No effect in a store whose
-   * commits are durable when they return.
+   * Starts making all committed transactions durable, without waiting for the result. Has no effect
+   * in a store whose commits are durable when they return.
    */
   void startFlush();
 
   /**
-   * Blocks until everything committed before this call is durable and the listener has received the
-   * report.
+   * Blocks until everything committed before this call is durable and the listener has been
+   * notified.
    */
   void sync();
 
   /**
-   * Called again and again while reads wait for the disk. The store may fill its caches in the
-   * background. Any thread; must not block.
+   * Called repeatedly while reads are waiting for the disk, so that the store can warm its caches
+   * in the background. May be called on any thread, and must not block.
    */
   default void preload() {}
 
-  /** Space that the store uses. Cheap, never blocks. */
+  /** Returns the store's space usage. Must be cheap and must not block. */
   Sizes sizes();
 
   /**
-   * Removes deleted rows from the files of the store. Called when its live data is much smaller
-   * than the free space. Any thread; blocks.
+   * Purges deleted rows from the store's files. Called when the live data is much smaller than the
+   * free disk space. May be called on any thread. Blocks.
    */
   void compact();
 
   /**
-   * Serves {@link io.mooring.api.storage.MvccEngine#defragment}, once the engine has deleted all
-   * rows that it no longer needs. Unlike for {@link #compact}, the store itself must check that the
-   * disk has the space. Any thread; blocks.
+   * Implements {@link io.mooring.api.storage.MvccEngine#defragment}. Called once the engine has
+   * deleted all rows that it no longer needs. In contrast to {@link #compact}, the store itself
+   * must check that there is enough disk space. May be called on any thread. Blocks.
    */
   default void defragment() {}
 
-  /** Serves {@link io.mooring.api.storage.MvccEngine#checkFiles}. Any thread; never blocks. */
+  /**
+   * Implements {@link io.mooring.api.storage.MvccEngine#checkFiles}. May be called on any thread.
+   * Never blocks.
+   */
   default FileCheck checkFiles() {
     return FileCheck.NONE;
   }
 
   /**
-   * Closes the store. It waits a limited time for open views. A view that stays open longer keeps
-   * its native resources until it is closed; only then are the remaining resources released.
+   * Closes the store, waiting a limited time for open views. A view that stays open longer keeps
+   * its native resources, and the store's remaining resources are released only once that view is
+   * closed.
    */
   @Override
   void close();
 
   /**
-   * Space that a store uses.
+   * A store's space usage.
    *
-   * @param allocatedBytes size of its files
-   * @param inUseBytes the part of them that holds live data
-   * @param reserveBytes what its background work may need in addition for a while
-   * @param cacheBytes native memory in caches of the store
-   * @param scatteredBytes the part of the files that is free, but in pieces too small for a large
-   *     value
-   * @param maxBytes the size beyond which the files cannot grow; {@link Long#MAX_VALUE} for no
-   *     limit
+   * @param allocatedBytes the total size of its files
+   * @param inUseBytes the space in those files that holds live data
+   * @param reserveBytes the additional space that background work may need temporarily
+   * @param cacheBytes the native memory used by the store's caches
+   * @param scatteredBytes the space in the files that is free, but too fragmented for a large value
+   * @param maxBytes the maximum size of the files, or {@link Long#MAX_VALUE} if there is no limit
    */
   record Sizes(
       long allocatedBytes,
@@ -117,7 +121,10 @@ public interface OrderedStore extends AutoCloseable {
       long scatteredBytes,
       long maxBytes) {
 
-    /** The sizes of a store that can use all its free space, and that only the disk limits. */
+    /**
+     * Creates the sizes for a store that can use all of its free space and is limited only by the
+     * disk.
+     */
     public Sizes(long allocatedBytes, long inUseBytes, long reserveBytes, long cacheBytes) {
       this(allocatedBytes, inUseBytes, reserveBytes, cacheBytes, 0, Long.MAX_VALUE);
     }

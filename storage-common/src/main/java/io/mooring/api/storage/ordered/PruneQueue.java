@@ -3,18 +3,22 @@ package io.mooring.api.storage.ordered;
 import io.mooring.api.storage.Revision;
 
 /**
- * Revisions that compaction is about to delete one by one. It collects many and deletes them in
- * ascending order, so that those on one page of the store go in one transaction.
+ * The revisions that compaction is about to delete individually. The queue collects many revisions
+ * and deletes them in ascending order, so that those on the same store page are deleted in the same
+ * transaction.
  *
- * <p>The order also makes it safe to lose the queue in a crash: a version is found through the
- * change that replaced it, and that change is never deleted first. Writer thread.
+ * <p>This order also makes it safe to lose the queue in a crash: a version is found through the
+ * change that replaced it, and that change is never deleted first. Writer thread only.
  */
 final class PruneQueue {
 
-  /** 12 MiB of heap. A change adds up to two revisions, which must not double the arrays. */
+  /**
+   * Uses 12 MiB of heap. It is one below a power of two because a change adds up to two revisions,
+   * and the second must not double the arrays.
+   */
   private static final int CAPACITY = (1 << 20) - 1;
 
-  /** Consecutive revisions that count as one page. */
+  /** Number of consecutive revisions that are assumed to share a page. */
   private static final int PAGE_ROWS = 8;
 
   private final RevisionSorter revisions = new RevisionSorter();
@@ -25,16 +29,16 @@ final class PruneQueue {
     draining |= revisions.size() >= CAPACITY;
   }
 
-  /** Whether the queue must be emptied before more is collected. */
+  /** Whether the queue must be drained before more revisions are added. */
   boolean isDraining() {
     return draining;
   }
 
   /**
-   * Deletes the lowest revisions, and keeps draining while any are left.
+   * Deletes the lowest revisions. The queue stays in the draining state until it is empty.
    *
    * @param truncatedBelow versions below this main revision are in {@code base}
-   * @param pages about how many pages of a B-tree the deletes may touch
+   * @param pages the approximate number of B-tree pages that the deletes may touch
    */
   void drain(StoreTxn txn, long truncatedBelow, int pages) {
     Revision last = new Revision(0, 0);

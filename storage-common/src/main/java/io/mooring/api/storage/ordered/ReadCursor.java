@@ -14,9 +14,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cursors that combine heap rows with stored rows. Versions and changes pass through one reused
- * {@link VersionSlot}; faults are reported to the engine; nothing native is touched after close.
- * One thread at a time.
+ * The base class for cursors that combine heap rows with stored rows. A cursor reuses one {@link
+ * VersionSlot} for all versions or changes, reports failures to the engine, and never touches
+ * native memory after it is closed. Not thread-safe.
  */
 abstract class ReadCursor implements ChangeCursor {
 
@@ -30,7 +30,7 @@ abstract class ReadCursor implements ChangeCursor {
     this.reads = reads;
   }
 
-  /** Opens a walk over a key range of a space. */
+  /** Opens a scan over a key range of a space. */
   final StoredRows walk(Space space, byte[] from, byte @Nullable [] to) {
     try {
       return new StoredRows(reads.view(), space, from, to);
@@ -40,13 +40,16 @@ abstract class ReadCursor implements ChangeCursor {
   }
 
   /**
-   * Puts the next change into the slot.
+   * Loads the next change into the slot.
    *
    * @return false at the end, and on every later call
    */
   abstract boolean advance();
 
-  /** Like {@link #advance}, but stops at each key. */
+  /**
+   * Like {@link #advance}, but stops at every key, even one that is absent at the cursor's
+   * revision.
+   */
   Step advanceOneKey() {
     return advance() ? Step.VERSION : Step.END;
   }
@@ -54,7 +57,7 @@ abstract class ReadCursor implements ChangeCursor {
   /** Closes the store cursors. Called once. */
   abstract void release();
 
-  /** The borrowed key of the current change. The caller makes it read-only. */
+  /** Returns the current change's key as a borrowed buffer, which the caller makes read-only. */
   abstract ByteBuffer currentKey();
 
   @Override
@@ -63,7 +66,7 @@ abstract class ReadCursor implements ChangeCursor {
       return false;
     }
     try {
-      reads.view(); // throws once the snapshot is closed
+      reads.view(); // throws if the snapshot is closed
       return advance();
     } catch (EngineException e) {
       throw engine.reportFault(e);
@@ -124,7 +127,7 @@ abstract class ReadCursor implements ChangeCursor {
       checkOpen();
       if (slot.reference) {
         reads.fetchPayload(slot);
-        slot.detach(reads.codec); // the caller may keep it during other reads of the snapshot
+        slot.detach(reads.codec); // the caller may hold the payload across other snapshot reads
       }
       return slot.payloadInPlace(reads.codec);
     } catch (EngineException e) {
@@ -132,7 +135,7 @@ abstract class ReadCursor implements ChangeCursor {
     }
   }
 
-  /** Throws once the cursor or its snapshot is closed. */
+  /** Throws if the cursor or its snapshot is closed. */
   final void checkOpen() {
     if (closed) {
       throw engine.closedException();
@@ -149,14 +152,14 @@ abstract class ReadCursor implements ChangeCursor {
   }
 
   /**
-   * The versions of a key range at a revision: a merge of the overlay, {@code latest} and {@code
-   * dead}. {@code dead} is needed only when it has tombstones above the revision, which may hide
-   * older versions. The overlay wins over the store, because it is at least as new in what these
-   * reads may see.
+   * Iterates over the versions in a key range at a revision, by merging the overlay, {@code latest}
+   * and {@code dead}. {@code dead} is scanned only if it has tombstones above the revision, which
+   * may hide older versions. The overlay takes precedence over the store, because it is at least as
+   * new for every revision that these reads can see.
    *
    * <p>If a key was updated after the revision, its old version is read from the history only on
    * demand. The newest version already shows that the key existed, and its links usually give the
-   * old version's numbers, which is all that counts and keys-only ranges need.
+   * old version's revision and version number, which is all that counts and keys-only ranges need.
    */
   static final class Versions extends ReadCursor {
 
@@ -174,7 +177,10 @@ abstract class ReadCursor implements ChangeCursor {
     private @Nullable ByteBuffer storedKey;
     private byte @Nullable [] heapKey;
 
-    /** Whether the slot holds a later update of the cursor's version, with decoded links. */
+    /**
+     * Whether the slot holds a later update of the key, with its links decoded, rather than the
+     * version at the cursor's revision.
+     */
     private boolean unresolved;
 
     Versions(
@@ -250,7 +256,10 @@ abstract class ReadCursor implements ChangeCursor {
       return super.payload();
     }
 
-    /** Whether the cursor's version directly precedes the slot's; if not, the slot now holds it. */
+    /**
+     * Returns whether the cursor's version is the direct predecessor of the change in the slot. If
+     * it returns false, the slot holds the cursor's version itself.
+     */
     private boolean isPredecessor() {
       if (unresolved && slot.previousMain > atRevision) {
         resolveOnDemand();
@@ -273,17 +282,20 @@ abstract class ReadCursor implements ChangeCursor {
       }
     }
 
-    /** Moves the slot back to the cursor's revision; returns whether the key existed then. */
+    /**
+     * Follows the slot's links back to the cursor's revision, and returns whether the key existed
+     * then.
+     */
     private boolean resolve() {
       if (!reads.resolve(keyBytes(), atRevision, slot)) {
         return false;
       }
-      // The caller may read the payload after other reads of the same snapshot.
+      // The caller may access the payload after other reads of the same snapshot.
       slot.detach(reads.codec);
       return true;
     }
 
-    /** Puts the newest change of the next key into the slot. */
+    /** Loads the newest change of the next key into the slot. */
     private boolean showNextKey() {
       unresolved = false;
       StoredRows stored = lowestStored();
@@ -300,8 +312,8 @@ abstract class ReadCursor implements ChangeCursor {
       storedKey = null;
       ByteBuffer taken = overlayKey;
       nextInOverlay();
-      // The store view may be newer than the heap state. The key may even be in both spaces: it
-      // existed in one transaction and was deleted in another.
+      // The store view may be newer than the heap state. The key may even appear in both spaces, if
+      // it existed in one transaction and was deleted in another.
       latest.skip(taken);
       if (dead != null) {
         dead.skip(taken);
@@ -364,7 +376,10 @@ abstract class ReadCursor implements ChangeCursor {
     }
   }
 
-  /** The changes of a revision range: first the stored history, then the tail on the heap. */
+  /**
+   * Iterates over the changes in a revision range: first the stored history, then the tail on the
+   * heap.
+   */
   static final class Changes extends ReadCursor {
 
     private final ChangeWindow<Row> tail;
@@ -445,7 +460,7 @@ abstract class ReadCursor implements ChangeCursor {
     }
   }
 
-  /** The rows of a small table. Rows on the heap win over stored rows. */
+  /** Iterates over the rows of a small table. Heap rows take precedence over stored rows. */
   static final class TableRows implements TableCursor {
 
     private final OrderedEngine engine;
@@ -528,8 +543,9 @@ abstract class ReadCursor implements ChangeCursor {
   }
 
   /**
-   * A walk over a key range of one space. It is one row ahead of its caller: the next key is always
-   * known, and the cursor moves past it only when it was taken and another one is needed.
+   * A scan over a key range of one space, with one row of lookahead. The caller can compare the
+   * next key before taking it. The store cursor advances only after that row has been taken and
+   * another is needed.
    */
   static final class StoredRows implements AutoCloseable {
 
@@ -537,7 +553,10 @@ abstract class ReadCursor implements ChangeCursor {
     private final @Nullable ByteBuffer end;
     private boolean atEnd;
 
-    /** The current row was returned, so the cursor must move before the next comparison. */
+    /**
+     * Whether the current row has been consumed, so that the cursor must advance before the next
+     * comparison.
+     */
     private boolean taken;
 
     StoredRows(StoreView view, Space space, byte[] from, byte @Nullable [] to) {
@@ -558,19 +577,18 @@ abstract class ReadCursor implements ChangeCursor {
       }
     }
 
-    /** Whether there are no more rows. */
     boolean atEnd() {
       settle();
       return atEnd;
     }
 
-    /** Compares the next key with a key. There must be a next row. */
+    /** Compares the next row's key with the given key. There must be a next row. */
     int compareTo(ByteBuffer key) {
       settle();
       return Space.compareKeys(cursor.key(), key);
     }
 
-    /** Compares the next keys of two walks. Both must have a next row. */
+    /** Compares the next keys of two scans. Both must have a next row. */
     int compareTo(StoredRows other) {
       settle();
       other.settle();
@@ -578,9 +596,9 @@ abstract class ReadCursor implements ChangeCursor {
     }
 
     /**
-     * Takes the next row.
+     * Consumes the next row.
      *
-     * @return its key, valid until the walk moves again
+     * @return its key, valid until the scan advances again
      */
     ByteBuffer takeKey() {
       settle();
@@ -588,7 +606,7 @@ abstract class ReadCursor implements ChangeCursor {
       return cursor.key();
     }
 
-    /** The value of the row that was taken last. */
+    /** Returns the value of the most recently taken row. */
     ByteBuffer value() {
       return cursor.value();
     }

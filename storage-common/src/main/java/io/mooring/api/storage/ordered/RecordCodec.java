@@ -7,8 +7,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored form of a change, which is the same in {@code history}, {@code base}, {@code latest}
- * and {@code dead}. Numbers are varints unless a width is given.
+ * Encodes and decodes the stored form of a change, which is the same in {@code history}, {@code
+ * base}, {@code latest} and {@code dead}. Numbers are varints unless a width in bytes is given.
  *
  * <pre>
  *   | crc 4 | form 1 | main 8 | create 8 | sub | version | lease 8 if LEASE
@@ -18,22 +18,23 @@ import org.jspecify.annotations.Nullable;
  *          | per ancestor, to the end: main - its main, its sub, its level
  * </pre>
  *
- * <p>A REFERENCE in {@code latest} ends after the payload length: its payload is in {@code history}
- * under the same revision. It has the varints main and (main - create) for the two fixed numbers.
+ * <p>LEASE, LARGE and REFERENCE are flags in {@code form}. A REFERENCE record in {@code latest}
+ * ends after the payload length, and its payload is in {@code history} under the same revision. It
+ * also replaces the two fixed-width revisions with the varints main and (main - create).
  *
- * <p>Links are decoded only when a read follows them; a list of newest versions skips them.
+ * <p>Links are decoded only when a read follows them, so listing the newest versions skips them.
  *
- * <p>The record contains the key only where the key of the store row is a different one; otherwise
- * the key length is 0. The checksum (CRC32C) covers first the key of the store row, when the record
- * does not contain it, and then everything from {@code form} to the end. A LARGE payload has its
- * own checksum instead, which is verified when the payload is read. So counting keys never touches
+ * <p>A record contains the user key only if its store row has a different key; otherwise the key
+ * length is 0. The checksum (CRC32C) covers first the store row's key, if the record contains no
+ * key, and then everything from {@code form} to the end. A LARGE payload is excluded and has its
+ * own checksum, which is verified when the payload is read. Counting keys therefore never touches
  * the pages of large payloads.
  *
- * <p>A codec owns the buffer that it encodes into. One thread at a time.
+ * <p>A codec owns the buffer that it encodes into. Not thread-safe.
  */
 final class RecordCodec {
 
-  /** Longer payloads have their own checksum. */
+  /** Payloads longer than this have their own checksum. */
   static final int LARGE_PAYLOAD_BYTES = 1024;
 
   private static final int FORM_LEASE = 1;
@@ -46,7 +47,7 @@ final class RecordCodec {
   private static final int CREATE_AT = MAIN_AT + Long.BYTES;
   private static final int SUB_AT = CREATE_AT + Long.BYTES;
 
-  /** Largest size of everything except key, payload and links. */
+  /** Maximum size of a record, excluding its key, payload and links. */
   private static final int FIXED_BYTES_MAX = 4 + 1 + 8 + 4 + 7 * ByteCursor.MAX_VARINT_BYTES;
 
   private static final int LINK_FIELDS_MAX = 40;
@@ -56,29 +57,32 @@ final class RecordCodec {
   private final String where;
   private final CRC32C crc = new CRC32C();
 
-  /** The record that is being encoded, up to its payload. */
+  /** The record being encoded, up to but excluding its payload. */
   private final ByteCursor head = new ByteCursor();
 
   private final ByteCursor linksBlock = new ByteCursor();
 
-  /** Direct from its first use on. Readers never encode, so their codecs cost only heap. */
+  /**
+   * Replaced by a direct buffer on first use. Readers never encode, so their codecs use no direct
+   * memory.
+   */
   private ByteBuffer out = ByteBuffer.allocate(0);
 
-  /** Position of the decoder in the record. */
+  /** The decoder's position in the record. */
   private int at;
 
   /**
-   * @param where name of the store for messages about damage
+   * @param where the store's name, for corruption messages
    */
   RecordCodec(String where) {
     this.where = where;
   }
 
   /**
-   * Verifies a change, and encodes it.
+   * Verifies a change's in-memory checksum and encodes the change.
    *
-   * @param keyInside whether the record contains the key
-   * @param prefixBytes number of zero bytes before the record, for the caller to fill
+   * @param keyInside whether the record includes the key
+   * @param prefixBytes the number of bytes to reserve before the record, for the caller to fill
    * @return a direct buffer, valid until the next call
    */
   ByteBuffer encode(Row row, boolean keyInside, int prefixBytes) {
@@ -88,7 +92,7 @@ final class RecordCodec {
         : encodeAgain(row, row.slab, keyInside, prefixBytes);
   }
 
-  /** Encodes a change that has just been made, with its key. Valid until the next call. */
+  /** Encodes a newly created change, including its key. The buffer is valid until the next call. */
   ByteBuffer encodeNew(Row row) {
     return encodeFromHeap(row, true, 0);
   }
@@ -120,7 +124,10 @@ final class RecordCodec {
     return to.putInt(prefixBytes, (int) crc.getValue());
   }
 
-  /** Encodes a version without key and payload, for {@code latest}. Valid until the next call. */
+  /**
+   * Encodes a version for {@code latest} without its key and payload. The buffer is valid until the
+   * next call.
+   */
   ByteBuffer encodeReference(Row row) {
     SlabAllocator.Slab slab = row.slab;
     int maxDescriptionBytes = slab == null ? maxBytesOf(row.links()) : keyLengthAt(row);
@@ -149,14 +156,17 @@ final class RecordCodec {
     encodeLinks(row.main, links);
   }
 
-  /** Begins a record's checksum with the key of its store row, if any, and with {@link #head}. */
+  /** Starts a record's checksum with its store row's key, if any, followed by {@link #head}. */
   private void beginChecksum(byte[] rowKey) {
     crc.reset();
     crc.update(rowKey);
     crc.update(head.bytes, FORM_AT, head.position - FORM_AT);
   }
 
-  /** Copies the record of a row in a slab. That record contains the key. */
+  /**
+   * Copies a row's record out of its slab. The slab's record always includes the key, so the key is
+   * stripped unless {@code keyInside} is set.
+   */
   private ByteBuffer encodeAgain(
       Row row, SlabAllocator.Slab slab, boolean keyInside, int prefixBytes) {
     ByteBuffer to = buffer(prefixBytes + row.recordLength).position(prefixBytes);
@@ -178,7 +188,10 @@ final class RecordCodec {
     return to.position(0);
   }
 
-  /** Where the links end in the record of a row in a slab. Counting from the end reads nothing. */
+  /**
+   * Returns the offset of the key length, which follows the links, in a slab row's record. It
+   * counts back from the end, so it does not have to read the record.
+   */
   private static int keyLengthAt(Row row) {
     int payloadCrcBytes = row.payloadLength > LARGE_PAYLOAD_BYTES ? Integer.BYTES : 0;
     int payloadFieldBytes =
@@ -200,7 +213,7 @@ final class RecordCodec {
     return to.position(to.position() + end - start);
   }
 
-  /** A buffer over a record, positioned at the length of its links. */
+  /** Returns a buffer over a record, positioned at the links length. */
   private static ByteBuffer linksIn(ByteBuffer view, int start) {
     ByteBuffer from = view.duplicate().position(start + Integer.BYTES);
     byte form = from.get();
@@ -210,7 +223,7 @@ final class RecordCodec {
     return (form & FORM_LEASE) == 0 ? from : from.position(from.position() + Long.BYTES);
   }
 
-  /** The links in a record that was verified before. */
+  /** Decodes the links of a record that has already been verified. */
   static Links linksOf(ByteBuffer view, int start, long main) {
     ByteBuffer from = linksIn(view, start);
     int linksLength = (int) getVarint(from);
@@ -226,7 +239,7 @@ final class RecordCodec {
     return slot.links();
   }
 
-  /** {@link Links#previousMain} in a record that was verified before. */
+  /** Decodes {@link Links#previousMain} from a record that has already been verified. */
   static long previousMainOf(ByteBuffer view, int start, long main) {
     ByteBuffer from = linksIn(view, start);
     return getVarint(from) == 0 ? 0 : main + 1 - getVarint(from);
@@ -256,8 +269,8 @@ final class RecordCodec {
   /**
    * Decodes and verifies a record that does not contain its key.
    *
-   * @param rowKey key of the store row
-   * @param record read from position to limit; the slot borrows it
+   * @param rowKey the store row's key
+   * @param record the bytes from position to limit, which the slot borrows
    */
   void decode(ByteBuffer rowKey, ByteBuffer record, VersionSlot slot) {
     decode(rowKey, record, record.position(), slot);
@@ -319,7 +332,7 @@ final class RecordCodec {
     }
   }
 
-  /** Reads a varint at {@link #at} and moves to the byte after it. */
+  /** Reads the varint at {@link #at} and advances past it. */
   private long varint(ByteBuffer from) {
     int place = at;
     byte first = from.get(place);
@@ -339,7 +352,7 @@ final class RecordCodec {
     throw new IllegalArgumentException("varint too long");
   }
 
-  /** Decodes the links of the change in a slot, if that was not done before. */
+  /** Decodes the links of the change in a slot, unless they are already decoded. */
   static void decodeLinks(VersionSlot slot) {
     if (!slot.linksPending) {
       return;
@@ -385,7 +398,7 @@ final class RecordCodec {
     }
   }
 
-  /** Verifies the checksum of a large payload. Keeps its position. */
+  /** Verifies a large payload's checksum. Leaves the buffer's position unchanged. */
   void checkPayload(ByteBuffer payload, long expected) {
     int start = payload.position();
     crc.reset();
@@ -396,7 +409,6 @@ final class RecordCodec {
     }
   }
 
-  /** Checksum of a key and a value. */
   int checksum(byte[] key, byte[] value) {
     crc.reset();
     crc.update(key);
@@ -404,7 +416,10 @@ final class RecordCodec {
     return (int) crc.getValue();
   }
 
-  /** The codec's own direct buffer, cleared, with at least this capacity. Borrowed. */
+  /**
+   * Returns the codec's direct buffer, cleared and with at least this capacity. The caller only
+   * borrows it.
+   */
   ByteBuffer buffer(int bytes) {
     if (out.capacity() < bytes) {
       int doubled = Math.max(SMALLEST_BUFFER_BYTES, out.capacity() * 2);
@@ -434,7 +449,7 @@ final class RecordCodec {
     throw new IllegalArgumentException("varint too long");
   }
 
-  /** Keeps codecs and their buffers for later readers. Any thread. */
+  /** Pools codecs and their buffers for reuse by readers. Thread-safe. */
   static final class Pool {
 
     private static final int KEPT = 64;
@@ -451,9 +466,7 @@ final class RecordCodec {
       return kept == null ? new RecordCodec(where) : kept;
     }
 
-    /**
-     * Returns a codec to the pool. When the pool is full, the garbage collector takes the codec.
-     */
+    /** Returns a codec to the pool, or discards it if the pool is full. */
     void give(RecordCodec codec) {
       free.offer(codec);
     }

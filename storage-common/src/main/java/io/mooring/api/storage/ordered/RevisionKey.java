@@ -3,7 +3,7 @@ package io.mooring.api.storage.ordered;
 import java.nio.ByteBuffer;
 
 /**
- * Keys of the spaces that are ordered by revision.
+ * Encodes the keys of the spaces that are ordered by revision. Widths are in bytes.
  *
  * <pre>
  *   | main 8 | sub 4 |   big-endian
@@ -21,7 +21,7 @@ final class RevisionKey {
     return key;
   }
 
-  /** The lowest key of a main revision. */
+  /** Returns the lowest key of a main revision. */
   static byte[] floor(long main) {
     return of(main, 0);
   }

@@ -4,12 +4,13 @@ import io.mooring.api.storage.Revision;
 import java.util.Arrays;
 
 /**
- * Collects revisions, and then returns them lowest first. It keeps them as numbers, in 12 bytes
- * each.
+ * Collects revisions and then returns them in ascending order. It keeps them in primitive arrays,
+ * at 12 bytes each.
  *
- * <p>It sorts by incremental quicksort (Paredes and Navarro, 2006): each removal partitions only as
- * far as it needs to, so none pauses for a whole sort. A partition reads the arrays in order,
- * whereas a heap of a million revisions misses the processor's cache on most of its levels.
+ * <p>It uses incremental quicksort (Paredes and Navarro, 2006): each removal partitions only as
+ * much as it needs to, so no single call pays for a full sort. Partitioning reads the arrays
+ * sequentially, whereas a binary heap of a million revisions would miss the CPU cache on most of
+ * its levels.
  */
 final class RevisionSorter {
 
@@ -18,12 +19,15 @@ final class RevisionSorter {
   private long[] mains = new long[INITIAL_CAPACITY];
   private int[] subs = new int[INITIAL_CAPACITY];
 
-  /** The revisions are at {@code [first, end)}. */
+  /** The revisions occupy {@code [first, end)}. */
   private int first;
 
   private int end;
 
-  /** A stack of falling positions. No revision before one is above any revision from there on. */
+  /**
+   * A stack of partition boundaries in descending order. No revision before a boundary is greater
+   * than any revision at or after it.
+   */
   private int[] splits = new int[INITIAL_CAPACITY];
 
   private int splitCount;
@@ -32,7 +36,7 @@ final class RevisionSorter {
     return end - first;
   }
 
-  /** Adds a revision. After a removal, that makes the sorting begin again. */
+  /** Adds a revision. This discards any partitioning done by earlier removals. */
   void add(long main, int sub) {
     if (end == mains.length) {
       resize(Math.max(INITIAL_CAPACITY, 2 * size()));
@@ -42,7 +46,10 @@ final class RevisionSorter {
     splitCount = 0;
   }
 
-  /** Removes the lowest revision, which must exist. An empty sorter gives its memory back. */
+  /**
+   * Removes and returns the lowest revision. The sorter must not be empty. Removing the last
+   * revision shrinks the arrays.
+   */
   Revision remove() {
     int limit = splitCount == 0 ? end : splits[splitCount - 1];
     while (limit - first > 1) {
@@ -60,9 +67,12 @@ final class RevisionSorter {
     return lowest;
   }
 
-  /** Hoare's partition of {@code [first, limit)}. Returns a split strictly inside that range. */
+  /**
+   * Applies Hoare partitioning to {@code [first, limit)}, and returns a boundary strictly inside
+   * that range.
+   */
   private int partition(int limit) {
-    // A scrambled position, since revisions come in ascending runs.
+    // Choose a pseudorandom pivot, because revisions arrive in ascending runs.
     long scrambled = (mains[first] + subs[first] + limit) * 0x9e3779b97f4a7c15L >>> Integer.SIZE;
     swap(first, first + (int) (scrambled * (limit - first) >>> Integer.SIZE));
     long pivotMain = mains[first];

@@ -7,12 +7,13 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of a key on the heap. It is immutable, except for two fields that the writer thread
- * uses.
+ * An on-heap change to a key. It is immutable except for {@link #replaced} and {@link #settled},
+ * which the writer thread uses.
  *
- * <p>Payload and links are either objects of the row or part of its stored record in a {@link
- * SlabAllocator.Slab}. A row in a slab may be used by the apply thread, the writer thread, and the
- * readers of a heap state that contains the row. After that the memory is reused.
+ * <p>The payload and links are either objects that the row references, or part of its encoded
+ * record in a {@link SlabAllocator.Slab}. A row in a slab may be used only by the apply thread, the
+ * writer thread, and readers of a heap state that contains the row. Once they are done with it, its
+ * memory is reused.
  */
 final class Row extends HeapRow {
 
@@ -23,47 +24,49 @@ final class Row extends HeapRow {
 
   final int payloadLength;
 
-  /** Null when the row is in a slab, and when only the description of the version was read. */
+  /** Null if the row is in a slab, or if only the version's metadata was read. */
   private final byte @Nullable [] payload;
 
-  /** See {@link RowChecksum}; of no meaning without the payload. */
+  /** See {@link RowChecksum}. Meaningless if the row has no payload. */
   private final int checksum;
 
-  /** Null when they must be read from the slab. */
+  /** Null if the links must be decoded from the slab. */
   private final @Nullable Links links;
 
   final SlabAllocator.@Nullable Slab slab;
 
   /**
-   * Position of the stored record in the slab. The record contains the key, and the payload is at
-   * its end.
+   * Offset of the encoded record in the slab. The record includes the key and ends with the
+   * payload.
    */
   final int recordOffset;
 
   final int recordLength;
 
   /**
-   * Whether the store may contain a tombstone of this key, which merging this row must then remove.
+   * Whether the store may contain a tombstone for this key, which must be deleted when this row is
+   * merged.
    */
   final boolean deadBefore;
 
   /**
-   * The change that this one replaced in the overlay, until the history contains this one. Set by
-   * the apply thread before it publishes the row; used by the writer thread afterwards.
+   * The change that this one replaced in the overlay. Cleared once this change is in the history.
+   * The apply thread sets it before publishing the row, and the writer thread uses it afterward.
    */
   @Nullable Row replaced;
 
   /**
-   * Whether this change is merged, or a later change of its key is in the history. Writer thread.
+   * Whether this change has been merged, or superseded by a later change in the history. Writer
+   * thread only.
    */
   boolean settled;
 
   /**
-   * A version that was read or is to be written.
+   * Creates a row for a version that was read or is about to be written.
    *
-   * @param change the version; a tombstone is version 0 of its key
-   * @param payloadLength its length, also when the payload itself was not read
-   * @param links null when only the description of the version was read
+   * @param change the version, whose version number is 0 for a tombstone
+   * @param payloadLength the payload's length, even if the payload itself was not read
+   * @param links null if only the version's metadata was read
    */
   Row(Version change, int payloadLength, @Nullable Links links, boolean deadBefore) {
     super(
@@ -101,7 +104,7 @@ final class Row extends HeapRow {
     checksum = described.hasPayload() ? described.checksum : RowChecksum.of(key, inSlab(slab));
   }
 
-  /** The same change with its record in a slab. */
+  /** Returns a copy of this row that is backed by a record in a slab. */
   Row in(SlabAllocator.Slab newSlab, int offset, int length) {
     return new Row(this, newSlab, offset, length);
   }
@@ -110,14 +113,17 @@ final class Row extends HeapRow {
     return slab != null || payload != null;
   }
 
-  /** The verified payload, which must be available. The array must not change. */
+  /** Verifies and returns the payload, which must be present. The array must not be modified. */
   byte[] payload() {
     byte[] bytes = unverifiedPayload();
     check(RowChecksum.of(key, bytes));
     return bytes;
   }
 
-  /** Like {@link #payload}, for a row that has just been made or verified. */
+  /**
+   * Like {@link #payload}, but skips verification. For a row that has just been created or
+   * verified.
+   */
   byte[] unverifiedPayload() {
     SlabAllocator.Slab from = slab;
     if (from != null) {
@@ -132,7 +138,10 @@ final class Row extends HeapRow {
     return own;
   }
 
-  /** A read-only view of the verified payload, valid as long as the row may be used. */
+  /**
+   * Verifies the payload and returns a read-only view of it, valid for as long as the row may be
+   * used.
+   */
   ByteBuffer payloadView() {
     SlabAllocator.Slab from = slab;
     if (from == null) {
@@ -143,7 +152,7 @@ final class Row extends HeapRow {
     return view;
   }
 
-  /** Throws if the key or the payload has changed since the row was made. */
+  /** Throws if the key or payload has been corrupted since the row was created. */
   void verify() {
     if (slab != null) {
       check(RowChecksum.of(key, inSlab(slab)));
@@ -162,7 +171,7 @@ final class Row extends HeapRow {
     }
   }
 
-  /** The links. For a row in a slab they are decoded on each call. */
+  /** Returns the links. For a row in a slab, they are decoded on every call. */
   Links links() {
     SlabAllocator.Slab from = slab;
     if (from != null && links == null) {
@@ -175,7 +184,10 @@ final class Row extends HeapRow {
     return own;
   }
 
-  /** Main revision of the previous change of the key, 0 for none. Cheaper than {@link #links}. */
+  /**
+   * Returns the main revision of the key's previous change, or 0 if there is none. Cheaper than
+   * {@link #links}.
+   */
   long previousMain() {
     SlabAllocator.Slab from = slab;
     return from == null || links != null
@@ -183,17 +195,19 @@ final class Row extends HeapRow {
         : RecordCodec.previousMainOf(from.view, recordOffset, main);
   }
 
-  /** Bytes of the row in {@code EngineState.logicalBytes}. */
+  /** Returns how much this row counts toward {@code EngineState.logicalBytes}. */
   int logicalBytes() {
     return key.length + payloadLength;
   }
 
-  /** Bytes of the row in limits of heap memory. */
+  /** Returns how much this row counts toward heap limits. */
   int heapBytes() {
     return OVERHEAD_BYTES + key.length + (hasPayload() ? payloadLength : 0);
   }
 
-  /** The row as a version for the caller of the engine; it must not be a tombstone. */
+  /**
+   * Converts the row to a {@link Version} for the engine's caller. The row must not be a tombstone.
+   */
   Version toVersion(boolean withPayload) {
     return new Version(
         key, createRevision, main, sub, version, leaseId, withPayload ? payload() : null);

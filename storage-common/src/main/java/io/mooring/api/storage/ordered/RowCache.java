@@ -7,32 +7,32 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A limited cache of the newest versions of keys. Any thread may fill it, and it never returns a
- * stale version.
+ * A bounded cache of the newest versions of keys. Any thread may populate it, and it never returns
+ * a stale version.
  *
- * <p>Each slot has one entry and the main revision of the last change of any key in this slot. An
- * entry also has the revision at which its row was the newest version. It is valid only while no
- * change in the slot is later than that. The apply thread updates the slot before it publishes a
- * commit. So a slow reader that offers a row which it read before the commit has no effect: the
- * revision of its row is too low.
+ * <p>Each slot holds one entry, plus the main revision of the last change to any key that maps to
+ * the slot. An entry records the revision at which its row was the newest version, and is valid
+ * only while the slot has no later change. The apply thread updates the slot before it publishes a
+ * commit. If a slow reader then offers a row that it read before the commit, the offer has no
+ * effect, because its revision is too low.
  *
- * <p>A row gets in only when its key is missed twice in a row in its slot. Reads scattered over a
- * large store would otherwise replace entries all the time, and the collector would copy each of
- * them, for hardly a hit. With few keys in a slot most misses are second ones, so a full cache
- * takes only some of these rows; a hot key is soon among them.
+ * <p>A row is admitted only after two consecutive misses for its key in its slot. Otherwise, reads
+ * scattered over a large store would constantly replace entries, each of which the garbage
+ * collector would copy, for hardly any hits. When few keys share a slot, most misses are repeats,
+ * so a full cache admits only a sample of those rows. A hot key is soon among them.
  */
 final class RowCache {
 
-  /** Several slots for each entry of the usual size, so that few keys share one. */
+  /** Provides several slots per typical entry, so that few keys share a slot. */
   private static final int BYTES_PER_SLOT = 128;
 
-  /** Slots that one offer may clear to make space. */
+  /** Maximum number of slots that one offer may evict to make room. */
   private static final int EVICTION_SLOTS = 64;
 
-  /** Larger rows are not cached: they would evict too many others. */
+  /** Larger rows are not cached, because they would evict too many others. */
   static final int LARGEST_ROW_BYTES = 16 << 10;
 
-  /** A full cache admits one in so many of the keys that were missed twice. */
+  /** A full cache admits one in this many of the keys that missed twice. */
   private static final int FULL_ADMISSION_PART = 64;
 
   private static final int ENTRY_OVERHEAD_BYTES = 40;
@@ -42,10 +42,13 @@ final class RowCache {
   private final AtomicReferenceArray<@Nullable Entry> entries;
   private final AtomicLongArray changedMain;
 
-  /** Hash of the key that was missed last in each slot. A race only changes what is admitted. */
+  /**
+   * The hash of the last key that missed in each slot. A data race only affects which rows are
+   * admitted.
+   */
   private final int[] missedHash;
 
-  private int repeatedMisses; // a race only changes what is admitted
+  private int repeatedMisses; // a data race only affects which rows are admitted
 
   private final AtomicLong usedBytes = new AtomicLong();
   private final long maxBytes;
@@ -61,19 +64,25 @@ final class RowCache {
     mask = size - 1;
   }
 
-  /** The newest version of a key if it is cached, with or without its payload. Any thread. */
+  /**
+   * Returns the newest version of a key, with or without its payload, or null if it is not cached.
+   * May be called on any thread.
+   */
   @Nullable Row newest(byte[] key) {
     int slot = slot(key);
     Entry entry = entries.get(slot);
-    // Read the entry first and the change revision second: if the revision is still low enough now,
-    // the entry was valid when it was read.
+    // Read the entry before the change revision. If the revision is still low enough afterward, the
+    // entry was valid when it was read.
     if (entry == null || changedMain.get(slot) > entry.asOfMain) {
       return null;
     }
     return Arrays.equals(entry.row.key, key) ? entry.row : null;
   }
 
-  /** Counts a miss, and returns whether the row of the key is worth offering. Any thread. */
+  /**
+   * Records a miss, and returns whether the key's row is worth offering. May be called on any
+   * thread.
+   */
   boolean admits(byte[] key) {
     int hash = hash(key);
     int slot = hash & mask;
@@ -81,16 +90,16 @@ final class RowCache {
     missedHash[slot] = hash;
     long used = usedBytes.get();
     if (before != hash) {
-      return before == 0 && used < maxBytes / 4; // a cache that is nearly empty has nothing to lose
+      return before == 0 && used < maxBytes / 4; // a nearly empty cache admits on the first miss
     }
     boolean full = used > maxBytes - maxBytes / 8;
     return !full || ++repeatedMisses % FULL_ADMISSION_PART == 0;
   }
 
   /**
-   * Offers the newest version of a key. Any thread.
+   * Offers the newest version of a key to the cache. May be called on any thread.
    *
-   * @param asOfMain main revision of the state in which the row was the newest version
+   * @param asOfMain the main revision of the state in which the row was the newest version
    */
   void offer(Row row, long asOfMain) {
     int slot = slot(row.key);
@@ -108,10 +117,10 @@ final class RowCache {
     usedBytes.addAndGet(bytes - (displaced == null ? 0 : bytes(displaced.row)));
   }
 
-  /** Invalidates a key before its change is published. Apply thread. */
+  /** Invalidates a key. The apply thread calls this before publishing a change to the key. */
   void changed(byte[] key, long main) {
     int slot = slot(key);
-    changedMain.setRelease(slot, main); // the publication that follows is a full fence
+    changedMain.setRelease(slot, main); // publishing the commit afterward is a full fence
     evict(slot);
   }
 

@@ -10,9 +10,8 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Stores the records of rows in large buffers outside the heap, called slabs, and reuses a slab
- * when no reader can see any of its rows. Rows in slabs cost the garbage collector nothing. Apply
- * thread.
+ * Stores row records in large off-heap buffers, called slabs, and reuses a slab once no reader can
+ * see any of its rows. Records in slabs cost the garbage collector nothing. Apply thread only.
  *
  * <pre>
  *   current ──full──► in use ──last row gone──► emptied ──next heap state──► retired ──► free
@@ -20,26 +19,30 @@ import java.util.List;
  *      └───────────────────────────────────────────────────────────────────────────────────┘
  * </pre>
  *
- * <p>A row is released when the store contains it and the next published heap state does not: it
- * was merged, or superseded by a change that the writer has processed. Rows are released in a
- * different order than they were added, so slabs take about twice the bytes of their rows.
+ * <p>A row is released when the store contains it and the next published heap state does not,
+ * because it was either merged or superseded by a change that the writer has processed. Rows are
+ * not released in the order in which they were added, so slabs use about twice as much memory as
+ * their live rows.
  */
 final class SlabAllocator {
 
-  /** A record larger than this fraction of a slab stays an object of its own. */
+  /** A record larger than the slab size divided by this number stays on the heap. */
   private static final int SMALLEST_SHARE = 16;
 
   /** Free slabs beyond this limit become {@link #surplus}. */
   private static final int MAX_FREE_BYTES = 64 << 20;
 
-  /** A slab that only readers of epochs up to {@code lastEpoch} may still see. */
+  /**
+   * A slab that may still be visible to readers, but only to those of epochs up to {@code
+   * lastEpoch}.
+   */
   private record Retired(Slab slab, long lastEpoch) {}
 
   private final ArrayDeque<Slab> free = new ArrayDeque<>();
 
   /**
-   * Free slabs that the garbage collector may take. Until it does they are reused: direct memory
-   * causes no collection, so slabs that were merely dropped could pile up.
+   * Free slabs that may be garbage collected, and are reused until they are. Allocating direct
+   * memory does not trigger a collection, so slabs that were simply dropped could pile up.
    */
   private final ArrayDeque<WeakReference<Slab>> surplus = new ArrayDeque<>();
 
@@ -64,17 +67,17 @@ final class SlabAllocator {
     current = new Slab(slabBytes);
   }
 
-  /** The epoch of the heap states that are published now. */
+  /** Returns the epoch of the heap states currently being published. */
   ReaderEpoch epoch() {
     return epoch;
   }
 
   /**
-   * Copies the record of a row into a slab.
+   * Copies a row's record into a slab.
    *
-   * @param row description of the change
-   * @param record its stored form, which includes the key
-   * @return a row that refers to the slab, or the given row when the record is too large
+   * @param row the change's metadata
+   * @param record its encoded form, including the key
+   * @return a row backed by the slab, or the given row if the record is too large
    */
   Row add(Row row, ByteBuffer record) {
     int length = record.remaining();
@@ -111,7 +114,8 @@ final class SlabAllocator {
   }
 
   /**
-   * The next published heap state will not contain this row, and the writer has finished with it.
+   * Releases a row that the writer has finished with and that the next published heap state will
+   * not contain.
    */
   void release(Row row) {
     Slab slab = row.slab;
@@ -126,7 +130,6 @@ final class SlabAllocator {
     }
   }
 
-  /** Releases several rows. */
   void releaseAll(Row[] rows) {
     for (Row row : rows) {
       release(row);
@@ -134,16 +137,16 @@ final class SlabAllocator {
   }
 
   /**
-   * The epoch for the next heap state: a new one if any slab was emptied. Publish the state and
-   * then call {@link #published}.
+   * Returns the epoch for the next heap state, which is a new one if any slab has been emptied. The
+   * caller must publish the state and then call {@link #published}.
    */
   ReaderEpoch nextEpoch() {
     return emptied.isEmpty() ? epoch : new ReaderEpoch(epoch.number + 1);
   }
 
   /**
-   * Reports that a heap state of an epoch was published. Only readers of earlier states can still
-   * see the slabs that were emptied before.
+   * Records that a heap state with the given epoch has been published. From then on, previously
+   * emptied slabs are visible only to readers of earlier states.
    */
   void published(ReaderEpoch newEpoch) {
     if (newEpoch == epoch) {
@@ -173,7 +176,7 @@ final class SlabAllocator {
     }
   }
 
-  /** Overwrites a free slab, so that tests notice readers which still use it. */
+  /** Overwrites a free slab, so that tests detect readers that still use it. */
   private static boolean poisoned(Slab slab) {
     byte[] poison = new byte[4 << 10];
     Arrays.fill(poison, (byte) 0xdb);
@@ -194,22 +197,22 @@ final class SlabAllocator {
   }
 
   /**
-   * A buffer outside the heap with the records of many rows. {@link SlabAllocator} allocates,
-   * counts and reuses it.
+   * An off-heap buffer that holds the records of many rows. {@link SlabAllocator} allocates, tracks
+   * and reuses it.
    */
   static final class Slab {
 
-    /** Written by the apply thread; its position never moves. */
+    /** Written only by the apply thread. Its position never changes. */
     final ByteBuffer bytes;
 
-    /** The same memory, read-only. Any thread may slice it. */
+    /** A read-only view of the same memory, which any thread may slice. */
     final ByteBuffer view;
 
-    // The following fields belong to the apply thread.
+    // The following fields are confined to the apply thread.
     int usedBytes;
     int liveRows;
 
-    /** Number of the {@link ReaderEpoch} in which the slab was taken into use. */
+    /** The number of the {@link ReaderEpoch} in which the slab was put into use. */
     long firstEpoch;
 
     Slab(int sizeBytes) {

@@ -3,34 +3,44 @@ package io.mooring.api.storage.ordered;
 import java.nio.ByteBuffer;
 
 /**
- * The ordered key spaces of a store. Their names are part of the stored format: never change them.
+ * The ordered key spaces of a store, which correspond to named databases in LMDB and column
+ * families in RocksDB. Their names are part of the stored format and must never change.
  *
- * <p>Keys of {@link #LATEST}, {@link #DEAD} and {@link #TABLE} end in user bytes and may be as long
- * as a request allows (a megabyte and more); a store with a shorter limit has to work around it.
- * Keys of the other spaces have at most {@link #SHORT_KEY_BYTES} bytes, and only these spaces are
- * used with {@link StoreTxn#deleteRange}.
+ * <p>Keys in {@link #LATEST}, {@link #DEAD} and {@link #TABLE} end in user-supplied bytes and can
+ * be as long as a request allows (a megabyte or more). A store with a lower key size limit must
+ * work around it. Keys in the other spaces are at most {@link #SHORT_KEY_BYTES} bytes long, and
+ * {@link StoreTxn#deleteRange} is used only on those spaces.
  */
 public enum Space {
-  /** Position and progress of the store, by name. Few rows; every transaction rewrites them. */
+  /**
+   * Maps a name to the store's position and progress. It has few rows, and every transaction
+   * rewrites them.
+   */
   META("meta", true),
   /**
-   * Revision to change record. New rows are appended at the end; compaction removes rows at the
-   * front, or single ones anywhere if the store {@linkplain ValueLayout prunes}.
+   * Maps a revision to its change record. New rows are appended at the end. Compaction deletes rows
+   * from the front or, if the store {@linkplain ValueLayout prunes}, individual rows anywhere.
    */
   HISTORY("history", true),
   /**
-   * Revision to change record, for the removed changes that are still needed to read at the compact
-   * revision.
+   * Maps a revision to its change record, for changes that were removed from the history but are
+   * still needed for reads at the compact revision.
    */
   BASE("base", true),
-  /** User key to its newest version, including an inline payload. Contains only keys that exist. */
+  /**
+   * Maps a user key to its newest version, including the payload if it is inline. Contains only
+   * existing keys.
+   */
   LATEST("latest", false),
-  /** User key to its tombstone, as long as earlier versions of the key can be read. */
+  /**
+   * Maps a deleted user key to its tombstone, for as long as earlier versions of the key are
+   * readable.
+   */
   DEAD("dead", false),
-  /** Table id and row key to row value. */
+  /** Maps a table ID and row key to the row's value. */
   TABLE("table", false);
 
-  /** Largest key length, in bytes, of the spaces with short keys. */
+  /** The maximum key length, in bytes, in spaces with short keys. */
   public static final int SHORT_KEY_BYTES = 32;
 
   private final String storedName;
@@ -41,22 +51,23 @@ public enum Space {
     this.shortKeys = shortKeys;
   }
 
-  /** The name of the space on disk. */
+  /** Returns the space's name on disk. */
   public String storedName() {
     return storedName;
   }
 
-  /** Whether the keys have at most {@link #SHORT_KEY_BYTES} bytes. */
+  /** Returns whether this space's keys are at most {@link #SHORT_KEY_BYTES} bytes long. */
   public boolean shortKeys() {
     return shortKeys;
   }
 
   /**
-   * Compares the bytes between position and limit of two keys in the order of every space:
-   * unsigned, and a prefix before the longer key. Both buffers must be big-endian.
+   * Compares two keys, each from its position to its limit, in the order that all spaces use:
+   * lexicographically by unsigned bytes, with a prefix sorting before the longer key. Both buffers
+   * must be big-endian.
    */
   public static int compareKeys(ByteBuffer left, ByteBuffer right) {
-    // Keys are short: the call of ByteBuffer.mismatch costs more than these loops.
+    // Keys are short, so calling ByteBuffer.mismatch costs more than these loops.
     int leftAt = left.position();
     int rightAt = right.position();
     int common = Math.min(left.remaining(), right.remaining());

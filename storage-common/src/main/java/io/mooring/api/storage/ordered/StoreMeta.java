@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * The state record of a store. Every store transaction rewrites it, so it always agrees with the
- * data. After opening it belongs to the writer thread.
+ * The store's state record. Every store transaction rewrites it, so it is always consistent with
+ * the data. Once the store is open, it is confined to the writer thread. Widths are in bytes.
  *
  * <pre>
  *   | crc 4 | format 4 | numbers 8 each, in the order of the fields below
@@ -18,10 +18,13 @@ import java.util.zip.CRC32C;
  */
 final class StoreMeta {
 
-  /** Version of the stored format of this whole package, for a store that is {@link #pruning}. */
+  /**
+   * The format version of everything that this package stores, for a store that is {@link
+   * #pruning}.
+   */
   static final int FORMAT_VERSION = 3;
 
-  /** Any other store keeps this format, which older releases can open. */
+  /** The format version of a store that is not pruning. Older releases can open it. */
   static final int INLINE_FORMAT_VERSION = 2;
 
   static final byte[] KEY = "state".getBytes(StandardCharsets.US_ASCII);
@@ -36,57 +39,61 @@ final class StoreMeta {
   long revision = 1;
 
   /**
-   * Main revision of the last change in the history. It is below {@link #revision} only after a
-   * transfer.
+   * Main revision of the last change in the history. It is lower than {@link #revision} only after
+   * a transfer.
    */
   long historyThrough = 1;
 
   long compactRevision = -1;
   long keyCount;
 
-  /** Key and payload bytes written in the whole life of the store. */
+  /** Key and payload bytes written over the store's lifetime. */
   long writtenBytes;
 
   /** The part of {@link #writtenBytes} that compaction has removed. */
   long reclaimedBytes;
 
   /**
-   * The history is complete from this main revision; below it there are only the rows of {@code
-   * BASE}, and those that pruning has left.
+   * The history is complete from this main revision on. Below it, only the rows in {@code BASE} and
+   * those kept by pruning remain.
    */
   long historyFrom;
 
   /**
-   * {@link #reclaimedBytes} includes the versions that changes up to this main revision replaced.
+   * {@link #reclaimedBytes} accounts for the versions replaced by changes up to this main revision.
    */
   long countedThrough;
 
   /**
-   * Every change up to this main revision is merged into {@code latest}, or a later one of its key
-   * is.
+   * Every change up to this main revision is merged into {@code latest}, or a later change of its
+   * key is.
    */
   long mergedThrough = 1;
 
   /** {@link #historyThrough} at the start of the current merge pass. */
   long passFrom = 1;
 
-  /** Highest main revision of any tombstone that was written to {@code DEAD}; 0 for none. */
+  /**
+   * Highest main revision of any tombstone ever written to {@code DEAD}, or 0 if there has been
+   * none.
+   */
   long highestDead;
 
   /**
-   * The main revision up to which compaction is removing history; {@link #historyFrom} when idle.
+   * The main revision up to which compaction is removing history. Equals {@link #historyFrom} when
+   * compaction is idle.
    */
   long compactTarget;
 
   /** The number of the current {@link Compactor.Phase}. */
   long compactPhase;
 
-  /** The last revision key that this phase has processed. */
+  /** The last revision that the current compaction phase has processed. */
   long compactMain;
 
   long compactSub;
 
-  /** The replay cost of the whole history ever written, in bytes; see {@link #weightOf}. */
+  /** The replay cost, in bytes, of all history ever written; see {@link #weightOf}. */
   long historyWeight;
 
   /** {@link #historyWeight} at {@link #mergedThrough}. */
@@ -96,12 +103,12 @@ final class StoreMeta {
   long passWeight;
 
   /**
-   * Whether {@code latest} may refer to values in the history, so that compaction must prune the
-   * history instead of truncating it. It never becomes false again.
+   * Whether {@code latest} may refer to values in the history, in which case compaction must prune
+   * the history instead of truncating it. Once set, it is never cleared.
    */
   boolean pruning;
 
-  /** Once {@link #pruning}: the history has no row below this main revision. */
+  /** If {@link #pruning} is set, the history has no rows below this main revision. */
   long truncatedBelow;
 
   /** The last key that the current pass has merged. */
@@ -113,7 +120,7 @@ final class StoreMeta {
   /** Checkpoints of the current pass. */
   final MergeCheckpoints checkpoints = new MergeCheckpoints();
 
-  /** The replay cost of one change: its bytes plus a constant for the work. */
+  /** Returns the replay cost of one change: its size plus a fixed per-record overhead. */
   static long weightOf(int logicalBytes) {
     return (long) RECORD_WEIGHT + logicalBytes;
   }
@@ -153,7 +160,7 @@ final class StoreMeta {
         writtenBytes - reclaimedBytes);
   }
 
-  /** Writes the record into a transaction, using the buffer of the codec. */
+  /** Writes this record in a transaction, using the codec's buffer. */
   void write(StoreTxn txn, RecordCodec codec) {
     int bytes = FIXED_BYTES + Integer.BYTES + passPosition.length;
     bytes += lastPassCheckpoints.storedBytes() + checkpoints.storedBytes() + Long.BYTES;
@@ -173,19 +180,22 @@ final class StoreMeta {
     txn.put(Space.META, KEY, out);
   }
 
-  /** The version of the format that the store has once this record is written. */
+  /** Returns the store's format version as of this record. */
   int format() {
     return pruning ? FORMAT_VERSION : INLINE_FORMAT_VERSION;
   }
 
-  /** Reads the record of a store, or creates that of an empty store. Refuses other formats. */
+  /**
+   * Reads a store's state record, or returns the initial record for an empty store. Rejects
+   * unsupported formats.
+   */
   static StoreMeta read(StoreView view, String where) {
     StoreMeta meta = new StoreMeta();
     ByteBuffer in = view.get(Space.META, KEY);
     if (in == null) {
       return meta;
     }
-    // The checksum comes first, or a flipped bit would look like another format.
+    // Verify the checksum first, so that a flipped bit is not mistaken for another format.
     if (in.remaining() < Integer.BYTES * 2 || in.getInt(in.position()) != checksum(in)) {
       throw damaged(where);
     }

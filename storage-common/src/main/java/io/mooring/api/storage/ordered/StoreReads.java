@@ -17,12 +17,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads of one consistent state, which consists of a heap state and a store view that was opened
- * after it. Snapshots and write batches share this class; they differ in the source of the heap
- * part.
+ * Reads one consistent state, which consists of a heap state and a store view opened after it.
+ * Snapshots and write batches share this class, and differ in where the heap part comes from.
  *
- * <p>To find a version, a read starts with the newest change of the key (in the overlay, then in
- * {@code latest}, then in {@code dead}) and follows its {@link Links} back through the tail, {@code
+ * <p>To find a version, a read starts at the key's newest change (looking in the overlay, then
+ * {@code latest}, then {@code dead}) and follows its {@link Links} back through the tail, {@code
  * history} and {@code base}.
  */
 abstract class StoreReads implements VersionReader {
@@ -36,7 +35,7 @@ abstract class StoreReads implements VersionReader {
     this.codec = codec;
   }
 
-  /** The newest change of a key on the heap, or null. */
+  /** Returns the key's newest change on the heap, or null. */
   abstract @Nullable Row overlayGet(byte[] key);
 
   abstract TreeCursor<Row> overlayCursor(byte[] from, byte @Nullable [] to);
@@ -48,43 +47,59 @@ abstract class StoreReads implements VersionReader {
   abstract TreeCursor<TableRow> tableOverlayCursor(byte[] from, byte[] to);
 
   /**
-   * The highest main revision that these reads may return. The store view may contain newer ones.
+   * Returns the highest main revision that these reads may see. The store view may contain newer
+   * ones.
    */
   abstract long newestMain();
 
-  /** The lowest readable main revision. Older history may be removed. */
+  /** Returns the lowest readable main revision. Older history may have been removed. */
   abstract long readableFrom();
 
-  /** The store view, which was opened after the heap state was taken. Throws when closed. */
+  /**
+   * Returns the store view, which was opened after the heap state was fetched. Throws if this
+   * reader is closed.
+   */
   abstract StoreView view();
 
-  /** No tombstone in {@code DEAD} has a higher main revision than this. */
+  /** Returns an upper bound on the main revisions of the tombstones in {@code DEAD}. */
   abstract long highestDead();
 
-  /** The newest version of a key outside the overlay, from a cache; null when it is not cached. */
+  /**
+   * Returns the cached newest version of a key that is not in the overlay, or null on a cache miss.
+   */
   @Nullable Row cached(byte[] key, boolean withPayload) {
     return engine.cache().newest(key);
   }
 
-  /** Whether a key outside the overlay is known not to exist now, without a read of the store. */
+  /**
+   * Returns whether a key that is not in the overlay is known, without a store read, not to exist
+   * at present.
+   */
   boolean knownAbsent(byte[] key) {
     return false;
   }
 
-  /** Called when a get has not found its key in {@code latest}. */
+  /** Called when a get does not find its key in {@code latest}. */
   void missed() {}
 
-  /** Called when the store has returned the newest change of a key, so that it can be cached. */
+  /**
+   * Called with a key's newest change after it was read from the store, so that it can be cached.
+   */
   void seen(Row row) {
     engine.cache().offer(row, state().revision());
   }
 
-  /** Whether {@link #seen} has a use for the newest change of a key that a get has read. */
+  /**
+   * Returns whether a get that has read this key's newest change should pass it to {@link #seen}.
+   */
   boolean wantsToSee(byte[] key) {
     return engine.cache().admits(key);
   }
 
-  /** Called when a range has reached the stored newest change of a key. Both are borrowed. */
+  /**
+   * Called for each key whose newest change a range scan reads from the store. Both arguments are
+   * borrowed.
+   */
   void walked(ByteBuffer key, VersionSlot slot) {}
 
   @Override
@@ -114,7 +129,10 @@ abstract class StoreReads implements VersionReader {
     }
   }
 
-  /** The copy of the value is timed too: a store that maps its files reads the disk only then. */
+  /**
+   * Reads a version from the store and times the read. The timing includes copying the value,
+   * because a memory-mapped store accesses the disk only then.
+   */
   private @Nullable Version storedVersion(byte[] key, long atRevision, boolean withPayload) {
     ColdDetector detector = engine.coldDetector();
     long beganNs = detector.nowNs();
@@ -126,7 +144,10 @@ abstract class StoreReads implements VersionReader {
     return version;
   }
 
-  /** The version of a key at the main revision before one of its changes. Keeps that slot. */
+  /**
+   * Returns a key's version at the main revision before the given change, or null if it did not
+   * exist. The change stays in its slot.
+   */
   final @Nullable Version before(byte[] key, VersionSlot change) {
     long atRevision = readable(change.main - 1);
     found.main = change.main;
@@ -143,8 +164,8 @@ abstract class StoreReads implements VersionReader {
   }
 
   /**
-   * Limits a revision to what these reads may see. A revision below {@link #readableFrom} is an
-   * error of the caller.
+   * Clamps a revision to what these reads may see. Passing a revision below {@link #readableFrom}
+   * is a bug in the caller.
    */
   final long readable(long requestedRevision) {
     if (requestedRevision < readableFrom()) {
@@ -155,9 +176,9 @@ abstract class StoreReads implements VersionReader {
   }
 
   /**
-   * Reads the newest change of a key from the store.
+   * Loads a key's newest change from the store into the slot.
    *
-   * @return false when the store has none that is visible at the revision
+   * @return false if the store has no change of the key that matters at the revision
    */
   private boolean showStored(byte[] key, long atRevision, boolean withPayload, VersionSlot slot) {
     ByteBuffer stored = view().get(Space.LATEST, key);
@@ -183,10 +204,11 @@ abstract class StoreReads implements VersionReader {
   }
 
   /**
-   * The newest change of a key without its payload, or null when the store has none. A batch needs
-   * it before a write.
+   * Returns a key's newest change, which may lack its payload, or null if there is none. A batch
+   * needs it before each write.
    *
-   * @param deadExpected whether the key is known not to exist, so that only a tombstone matters
+   * @param deadExpected whether the key is known not to exist, so that only a tombstone is of
+   *     interest
    */
   @Nullable Row newestChange(byte[] key, boolean deadExpected) {
     Row newest = overlayGet(key);
@@ -212,15 +234,16 @@ abstract class StoreReads implements VersionReader {
   }
 
   /**
-   * Follows the links in a slot from the newest change of a key to the newest one at a revision.
+   * Follows the links in a slot from a key's newest change back to its newest change at the given
+   * revision.
    *
-   * @return whether the key existed at that revision; if not, the content of the slot is undefined
+   * @return whether the key existed at that revision; if not, the slot's content is undefined
    */
   final boolean resolve(byte[] key, long atRevision, VersionSlot slot) {
     while (slot.main > atRevision) {
       RecordCodec.decodeLinks(slot);
       if (slot.previousMain == 0 || (slot.version == 1 && slot.previousMain <= atRevision)) {
-        // This change created the key, so before it there is a tombstone or nothing.
+        // This change created the key, so it is preceded by a tombstone or by nothing.
         return false;
       }
       long main = slot.previousMain;
@@ -237,7 +260,10 @@ abstract class StoreReads implements VersionReader {
     return !slot.tombstone();
   }
 
-  /** Replaces the reference in a slot by its whole record, borrowed until the view's next get. */
+  /**
+   * Replaces the reference in a slot with the full record, which is borrowed until the view's next
+   * get.
+   */
   final void fetchPayload(VersionSlot slot) {
     long main = slot.main;
     int sub = slot.sub;
@@ -249,7 +275,7 @@ abstract class StoreReads implements VersionReader {
     checkRevision(slot, main, sub);
   }
 
-  /** Reads a change by its revision, from the heap or the store. */
+  /** Loads the change at a revision into the slot, from the heap or the store. */
   private void load(byte[] key, long main, int sub, VersionSlot slot) {
     Row row = tail().find(main, sub);
     if (row != null) {
@@ -274,9 +300,9 @@ abstract class StoreReads implements VersionReader {
   }
 
   /**
-   * Reads a change that compaction has removed from {@code history}. It is in {@code base} if the
-   * next change of the key is in {@code history}. If that change is not stored yet, it is still in
-   * {@code latest}.
+   * Loads a change that compaction has removed from {@code history}. It is in {@code base} if the
+   * key's next change is in {@code history}, and still in {@code latest} if that next change has
+   * not been stored yet.
    */
   private void loadCompacted(byte[] key, long main, int sub, byte[] revision, VersionSlot slot) {
     ByteBuffer stored = view().get(Space.BASE, revision);
@@ -298,7 +324,8 @@ abstract class StoreReads implements VersionReader {
 
   @Override
   public ChangeCursor changes(Revision from, long toMain) {
-    // Below the readable revisions a pruned history has single rows, which are only values.
+    // Below the readable revisions, a pruned history contains only isolated rows that hold values,
+    // so skip them.
     long readableFrom = readableFrom();
     Revision first = from.main() < readableFrom ? new Revision(readableFrom, 0) : from;
     return new ReadCursor.Changes(engine, this, first, Math.min(toMain, newestMain()));

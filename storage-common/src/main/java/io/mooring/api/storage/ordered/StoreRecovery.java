@@ -12,19 +12,20 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The state that a start finds in a store: its meta record, and the changes that are missing in
- * {@code latest}. The cost of a start depends on the overlay limit, not on the size of the store.
+ * The state recovered from a store at startup: its state record, and the changes that have not been
+ * merged into {@code latest}. Recovery time depends on the overlay limit, not on the size of the
+ * store.
  *
- * @param heap the first heap state; its overlay contains exactly the rows to merge
- * @param slabs the memory of these rows
+ * @param heap the initial heap state, whose overlay contains exactly the rows to merge
+ * @param slabs the memory that holds those rows
  */
 record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
 
   /**
-   * Reads a store.
+   * Recovers the state of a store.
    *
-   * @param where name of the store for messages about damage
-   * @param slabBytes size of the slabs for the rows
+   * @param where the store's name, for corruption messages
+   * @param slabBytes the size of each slab
    * @param partKeys see {@link OrderedProfile#partKeys}
    */
   static StoreRecovery of(OrderedStore store, String where, int slabBytes, int partKeys) {
@@ -46,7 +47,8 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
   }
 
   /**
-   * Reads the history above {@code mergedThrough} and skips the changes that are certainly merged.
+   * Reads the history above {@code mergedThrough}, skipping the changes that are known to be
+   * merged.
    *
    * @return the changes to merge, in revision order
    */
@@ -63,10 +65,10 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
         if (!merged.has(slot.key, slot.main)) {
           byte[] key = Buffers.toArray(slot.key);
           if (slot.payloadCrc != VersionSlot.UNCHECKED) {
-            slot.payload(codec); // verifies its own checksum; readers of the slab do not
+            slot.payload(codec); // verifies the payload's checksum, which slab readers don't
           }
-          // It is unknown whether the store contains a tombstone of the key, so the merger will
-          // delete one.
+          // The store may contain a tombstone for this key, so have the merger delete it just in
+          // case.
           Row row = slabs.add(slot.description(key, true), record);
           rows.add(row.hasPayload() ? row : slot.toRow(key, true, true, codec));
         }
@@ -77,8 +79,8 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
   }
 
   /**
-   * The newest change of each key. Sorting all changes and building the tree once is faster than
-   * inserting them one by one.
+   * Builds a tree of each key's newest change. Sorting all changes and bulk-loading the tree is
+   * faster than inserting them one by one.
    */
   private static PersistentTree<Row> newest(List<Row> rows, SlabAllocator slabs) {
     Row[] sorted = rows.toArray(new Row[0]);
@@ -96,14 +98,15 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
   }
 
   /**
-   * Tells which changes of the history are certainly merged into {@code latest}, from the position
-   * of the current pass and the checkpoints of this pass and the previous one; see {@link Merger}.
-   * It may miss some, which is harmless: a row may be in {@code latest} and in the overlay.
+   * Determines which changes in the history are known to be merged into {@code latest}, using the
+   * current pass's position and the checkpoints of the current and previous passes; see {@link
+   * Merger}. False negatives are harmless, because a row may be in both {@code latest} and the
+   * overlay.
    *
    * <pre>
    *   keys            |........................|
-   *   last pass        m1    m2    m3    m4        beyond m4: merged up to what history had at m4
-   *   running pass     r1   r2  ▲ position         between r2 and the position: up to r2's
+   *   last pass        m1    m2    m3    m4        beyond m4: merged up to m4's revision
+   *   running pass     r1   r2  ▲ position         between r2 and the position: up to r2's revision
    * </pre>
    */
   private static final class MergedRows {
@@ -120,9 +123,9 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
     }
 
     /**
-     * Whether this change, or a later one of its key, is certainly merged.
+     * Returns whether this change, or a later change of its key, is known to be merged.
      *
-     * @param main not below that of the call before
+     * @param main must not be lower than in the previous call
      */
     boolean has(ByteBuffer key, long main) {
       if (Space.compareKeys(key, passPosition) > 0) {
@@ -132,11 +135,14 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
     }
   }
 
-  /** The checkpoints of one pass, for changes that are asked about in revision order. */
+  /** The checkpoints of one pass. Changes must be queried in revision order. */
   private static final class Pass {
     private final Iterator<MergeCheckpoints.Checkpoint> later;
 
-    /** The first checkpoint that has the current change in its history, or else the last one. */
+    /**
+     * The position of the first checkpoint whose history includes the current change, or of the
+     * last checkpoint if none does.
+     */
     private ByteBuffer position = ByteBuffer.wrap(Row.NO_BYTES);
 
     private long historyThrough;
@@ -145,7 +151,7 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
       later = checkpoints.iterator();
     }
 
-    /** Whether the pass was still below the key when the history had the change. */
+    /** Returns whether the change was already in the history before the pass reached its key. */
     boolean hasMerged(ByteBuffer key, long main) {
       while (historyThrough < main && later.hasNext()) {
         MergeCheckpoints.Checkpoint next = later.next();

@@ -4,53 +4,53 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write transaction of a store, used by the writer thread. Its changes are invisible until
- * {@link #commit}, atomic across all spaces, and a crash loses a transaction only as a whole and
- * only together with all later ones.
+ * A store's write transaction, used by the writer thread. Its changes are invisible until {@link
+ * #commit} and are atomic across all spaces. A crash may lose a transaction only in its entirety,
+ * and only together with all later ones.
  *
- * <p>Key arrays are not kept. Values are <em>direct</em> buffers, read from position to limit and
- * not kept; their position afterwards is undefined.
+ * <p>The store does not retain keys or values. Values are <em>direct</em> buffers that are read
+ * from position to limit, and their position is undefined afterward.
  */
 public interface StoreTxn extends AutoCloseable {
 
-  /** Writes a row and replaces an existing one. */
+  /** Inserts or replaces a row. */
   void put(Space space, byte[] key, ByteBuffer value);
 
   /**
-   * {@link #put} of a key that is above all keys of the space. This hint lets a store fill its
-   * pages completely.
+   * Like {@link #put}, for a key that is greater than every key in the space. This hint lets a
+   * store fill its pages completely.
    */
   void append(Space space, byte[] key, ByteBuffer value);
 
-  /** Removes a row; no effect when it does not exist. */
+  /** Deletes a row. Has no effect if the row does not exist. */
   void delete(Space space, byte[] key);
 
   /**
-   * Removes the rows of a range at the front of a space with short keys. The engine keeps the
-   * ranges so short that even row-by-row deletion takes only a few milliseconds.
+   * Deletes a range of rows at the front of a space with short keys. The engine keeps these ranges
+   * small enough that even row-by-row deletion takes only a few milliseconds.
    *
-   * @param from first key, inclusive
-   * @param to end of the range, exclusive
+   * @param from the first key, inclusive
+   * @param to the end of the range, exclusive
    */
   void deleteRange(Space space, byte[] from, byte[] to);
 
   /**
-   * The value of a key as of the <em>last commit</em>, or null. Whether the writes of this
-   * transaction are visible depends on the store, so the engine does not rely on it. Borrowed until
-   * the next call.
+   * Returns a key's value as of the <em>last commit</em>, or null. Whether this transaction's own
+   * writes are visible is up to the store, and the engine does not rely on it. The buffer is valid
+   * until the next call.
    */
   @Nullable ByteBuffer get(Space space, byte[] key);
 
   /**
-   * Makes the transaction visible to new views. It is durable when the call returns or later;
-   * {@link OrderedStore.Listener#durable} reports it.
+   * Makes the transaction visible to new views. It becomes durable either before this call returns
+   * or later, and the store reports that through {@link OrderedStore.Listener#durable}.
    *
-   * @param sequence number of the newest engine commit in this transaction; it never falls. A
-   *     transaction without a new commit repeats the last number
+   * @param sequence the number of the newest engine commit in this transaction, which never
+   *     decreases. A transaction that contains no new commit passes the previous number again
    */
   void commit(long sequence);
 
-  /** Drops the transaction unless it was committed. */
+  /** Aborts the transaction unless it has been committed. */
   @Override
   void close();
 }

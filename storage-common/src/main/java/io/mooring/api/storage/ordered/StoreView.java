@@ -3,31 +3,33 @@ package io.mooring.api.storage.ordered;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** A consistent read view of a store. One thread at a time uses it. */
+/** A consistent read view of a store. Only one thread at a time uses it. */
 public interface StoreView extends AutoCloseable {
 
   /**
-   * The value of a key, or null.
+   * Returns a key's value, or null if the key does not exist.
    *
-   * @return a read-only, big-endian buffer, valid until the next {@code get} on this view or its
-   *     close; cursors of the view do not affect it
+   * @return a read-only, big-endian buffer that is valid until the next {@code get} on this view or
+   *     until the view is closed. The view's cursors do not invalidate it
    */
   @Nullable ByteBuffer get(Space space, byte[] key);
 
   /**
-   * {@link #get(Space, byte[])} for a value that has at least {@code minBytes}. A store that copies
-   * values can then choose its buffer without reading the value twice.
+   * Like {@link #get(Space, byte[])}, for a value that is known to be at least {@code minBytes}
+   * long. A store that copies values can use this hint to choose a buffer without reading the value
+   * twice.
    */
   default @Nullable ByteBuffer get(Space space, byte[] key, int minBytes) {
     return get(space, key);
   }
 
-  /** Opens a cursor that stands before the first row. Close it before the view. */
+  /** Opens a cursor positioned before the first row. It must be closed before the view. */
   StoreCursor cursor(Space space);
 
   /**
-   * {@link #cursor(Space)} for a walk that ends before the key {@code to}. The store may leave out
-   * rows at or above it, which avoids a slow walk over deleted rows after the range.
+   * Like {@link #cursor(Space)}, for a scan that stops before the key {@code to}. The store may
+   * omit rows at or above that key, which avoids a slow scan over deleted rows past the end of the
+   * range.
    */
   default StoreCursor cursor(Space space, byte @Nullable [] to) {
     return cursor(space);

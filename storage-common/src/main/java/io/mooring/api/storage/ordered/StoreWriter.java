@@ -15,34 +15,35 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The writer thread. It takes commits from the backlog and writes many of them in one store
- * transaction. Each transaction also does a part of the merging and of the compaction. Its size
- * adapts so that no transaction takes long.
+ * transaction. Each transaction also does some merging and compaction. The transaction size adapts
+ * to keep transactions short.
  */
 final class StoreWriter {
 
   private static final int MIN_TRANSACTION_ROWS = 1_000;
 
   /**
-   * Rows to merge in a transaction while compaction waits for merging, or while there are no
+   * Rows to merge per transaction while compaction is waiting for the merge, or while there are no
    * commits.
    */
   private static final int CATCH_UP_ROWS = 5_000;
 
   /**
-   * After one second without a commit all waiting rows are merged, so that the next start has
+   * After one second without a commit, all waiting rows are merged, so that the next startup has
    * nothing to replay.
    */
   private static final long IDLE_NS = 1_000_000_000;
 
   /**
-   * An idle store is then also flushed, or a start would replay the member's log. That takes this
-   * part of the backlog's limit in new history, so that rare writes do not get a file each.
+   * An idle store is also flushed, so that startup does not have to replay the Raft log. The flush
+   * happens only if the new history exceeds the backlog limit divided by this number, so that
+   * infrequent writes do not create one file each.
    */
   private static final int IDLE_FLUSH_PART = 16;
 
   /**
-   * Free space for each row that a transaction merges. LMDB copies a page for a scattered row, and
-   * reuses it only two transactions later; these copies must not fill a small disk.
+   * Free space required per merged row. LMDB copies a whole page for each scattered row and can
+   * reuse it only two transactions later, and these copies must not fill a small disk.
    */
   private static final long MERGE_ROW_SPACE_BYTES = 128 << 10;
 
@@ -73,18 +74,21 @@ final class StoreWriter {
   private long sequence;
   private long flushedSequence;
 
-  /** There was no commit for {@link #IDLE_NS}. */
+  /** Whether there has been no commit for {@link #IDLE_NS}. */
   private boolean idle;
 
-  /** The weight of the history when the store was opened, or last flushed while idle. */
+  /** The history weight when the store was opened or last flushed while idle. */
   private long idleFlushWeight;
 
-  /** The {@link Backlog#settleRequest} that is being served, or 0, and the history's end then. */
+  /**
+   * The {@link Backlog#settleRequest} being served, or 0, and the history's last revision when it
+   * was picked up.
+   */
   private long settleRequest;
 
   private long settleMain;
 
-  // The following values are published to all threads.
+  // The following fields may be read by any thread.
   private volatile long writtenIndex;
   private volatile long removedBelow;
   private volatile long reclaimedRevision;
@@ -98,9 +102,9 @@ final class StoreWriter {
   /**
    * Creates a writer.
    *
-   * @param ownThread whether a thread runs the writer, otherwise {@link #step} does. Then nothing
-   *     depends on the time that a transaction takes or on the free space, so the same steps write
-   *     the same rows.
+   * @param ownThread whether the writer runs on its own thread rather than through {@link #step}.
+   *     Without a thread, it ignores transaction times and free space, so the same steps always
+   *     write the same rows
    */
   StoreWriter(
       OrderedEngine engine,
@@ -141,7 +145,7 @@ final class StoreWriter {
     return new File(config.directory().toString()).getUsableSpace();
   }
 
-  /** The format of the store, as of its last transaction. */
+  /** Returns the store's format version as of its last transaction. */
   int format() {
     return format;
   }
@@ -153,7 +157,7 @@ final class StoreWriter {
     }
   }
 
-  /** Runs one transaction if there is work, for a writer without a thread. */
+  /** Runs one transaction if there is work to do. Only for a writer without a thread. */
   void step() {
     run(() -> turn(0));
   }
@@ -230,9 +234,10 @@ final class StoreWriter {
   }
 
   /**
-   * Serves {@link Backlog#awaitSettled}.
+   * Makes progress on a pending {@link Backlog#awaitSettled} request, and completes it once merging
+   * and compaction are done.
    *
-   * @return whether that waits for merging
+   * @return whether the request is waiting for rows to be merged
    */
   private boolean mergesToSettle() {
     if (settleRequest == 0) {
@@ -258,8 +263,8 @@ final class StoreWriter {
   }
 
   /**
-   * The revision up to which compaction may remove history now. Pins may hold it below the compact
-   * revision.
+   * Returns the revision up to which compaction may currently remove history. Pins can hold it
+   * below the compact revision.
    */
   private long compactTarget() {
     return Math.min(meta.compactRevision, config.pins().lowest());
@@ -272,7 +277,8 @@ final class StoreWriter {
     TableRow[] tableRows = takenTableRows();
     try (StoreTxn txn = store.begin()) {
       if (compacting) {
-        // Compact before appending: the compactor reads the committed state and must reach its end.
+        // Compact before appending, because the compactor reads only committed state and must be
+        // able to reach the end of the history.
         compactor.slice(txn, takenPuts());
       }
       for (Backlog.PendingCommit commit : taken) {
@@ -288,8 +294,8 @@ final class StoreWriter {
       int rows = Math.max(merger.quota(changes), catchUp ? CATCH_UP_ROWS : 0);
       merger.merge(txn, rows <= MIN_MERGE_ROWS ? rows : Math.min(rows, mergeRowsWithinSpace()));
       meta.write(txn, codec);
-      // Publish the limits before the commit: readers must know them before they can see what the
-      // limits describe.
+      // Publish these bounds before committing, so that a reader who can see the transaction also
+      // sees its bounds.
       writtenIndex = meta.appliedIndex;
       highestDead = meta.highestDead;
       removedBelow = Math.max(removedBelow, compacting ? compactor.removedBelow() : 0);
@@ -306,7 +312,7 @@ final class StoreWriter {
         new Trimmer.FlushResult(
             merger.takeMerged(), merger.takeSuperseded(), tableRows, meta.historyThrough));
     backlog.written(sequence);
-    config.listener().wrote(tookNs); // last: it triggers maintenance, which needs the result
+    config.listener().wrote(tookNs); // after flushed(): the maintenance it triggers needs that
     if (compacting && compactor.phase() == Compactor.Phase.IDLE) {
       reclaimedRevision = meta.historyFrom;
       config.listener().reclaimed(meta.historyFrom);
@@ -315,7 +321,7 @@ final class StoreWriter {
 
   private int mergeRowsWithinSpace() {
     long freeBytes = thread == null ? 0 : freeBytes();
-    if (freeBytes == 0) { // unknown
+    if (freeBytes == 0) { // free space is unknown
       return Integer.MAX_VALUE;
     }
     OrderedStore.Sizes sizes = store.sizes();
@@ -323,7 +329,10 @@ final class StoreWriter {
     return (int) Math.max(MIN_MERGE_ROWS, Math.min(Integer.MAX_VALUE, rows));
   }
 
-  /** The last row of each key, in key order, in which the store and the trimmer are fastest. */
+  /**
+   * Returns the last table row for each key. The rows are sorted by key, which is fastest for both
+   * the store and the trimmer.
+   */
   private TableRow[] takenTableRows() {
     Map<byte[], TableRow> rows = new TreeMap<>(Arrays::compareUnsigned);
     for (Backlog.PendingCommit commit : taken) {
@@ -345,8 +354,9 @@ final class StoreWriter {
   }
 
   /**
-   * Adapts the size of the next transaction to the duration of this one. It shrinks slowly and not
-   * below a minimum: on a disk with slow syncs, smaller transactions would only cause more syncs.
+   * Adjusts the size of the next transaction based on how long this one took. The size shrinks
+   * slowly and has a minimum, because on a disk with slow syncs, smaller transactions would only
+   * cause more syncs.
    */
   private void adapt(long tookNs) {
     int most = profile.transactionRows();
@@ -391,15 +401,15 @@ final class StoreWriter {
   private boolean replacesTruncated(Row row) {
     long truncatedBelow = compactor.truncatedBelow();
     if (row.version == 1 || truncatedBelow == 0) {
-      return false; // without decoding the links
+      return false; // avoids decoding the links
     }
     long previousMain = row.previousMain();
     return previousMain != 0 && previousMain < truncatedBelow;
   }
 
   /**
-   * Copies a version to {@code base} that the history does not contain any more, because it stops
-   * being the newest version of its key. {@code latest} still has it, since it was merged long ago.
+   * Copies the version that a row replaces to {@code base}. That version has been truncated from
+   * the history and is about to be overwritten in {@code latest}, where it was merged long ago.
    */
   private void keepReplaced(StoreTxn txn, Row row, Row[] seeds) {
     Row replaced = null;
@@ -432,7 +442,7 @@ final class StoreWriter {
     txn.put(Space.TABLE, row.storeKey(), out);
   }
 
-  /** Waits until the writer has written the whole backlog and its thread has ended. */
+  /** Blocks until the writer has written the whole backlog and its thread has exited. */
   void awaitEnd() {
     if (thread == null) {
       while (!backlog.finished()) {
@@ -443,12 +453,12 @@ final class StoreWriter {
     Threads.joinUninterruptibly(thread);
   }
 
-  /** No view that is already open contains a commit with a higher applied index. */
+  /** Returns an upper bound on the applied index of any view that is already open. */
   long writtenIndex() {
     return writtenIndex;
   }
 
-  /** The main revision below which history may be missing in any view opened from now on. */
+  /** Returns the main revision below which history may be missing from the store's views. */
   long removedBelow() {
     return removedBelow;
   }

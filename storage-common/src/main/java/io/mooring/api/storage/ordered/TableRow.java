@@ -4,17 +4,17 @@ import io.mooring.api.storage.Table;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row of a small table that is not in the store yet.
+ * A small-table row that has not been written to the store yet.
  *
- * @param storeKey table id followed by the key of the row
- * @param value null when the row was removed
+ * @param storeKey the table ID followed by the row key
+ * @param value null if the row was deleted
  */
-@SuppressWarnings("ArrayRecordComponent") // frozen, and compared by identity only
+@SuppressWarnings("ArrayRecordComponent") // never modified, and compared only by identity
 record TableRow(byte[] storeKey, byte @Nullable [] value) {
 
   private static final int OVERHEAD_BYTES = 96;
 
-  /** The key of a table row in {@link Space#TABLE}. */
+  /** Returns a table row's key in {@link Space#TABLE}. */
   static byte[] storeKey(Table table, byte[] key) {
     byte[] storeKey = new byte[key.length + 1];
     storeKey[0] = (byte) table.id();

@@ -9,17 +9,17 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes from the heap state what the store contains. It spreads a large transaction over several
- * calls, so that none takes long. Belongs to the apply thread, except for {@link #add}.
+ * Removes rows from the heap state once the store contains them. It spreads a large transaction
+ * over several calls to keep each call short. Apply thread only, except for {@link #add}.
  */
 final class Trimmer {
 
   private final SlabAllocator slabs;
 
-  /** Results of store transactions, from the writer thread to the apply thread. */
+  /** Passes transaction results from the writer thread to the apply thread. */
   private final ConcurrentLinkedQueue<FlushResult> stored = new ConcurrentLinkedQueue<>();
 
-  /** The transaction whose rows are being removed, and how many of them are removed already. */
+  /** The transaction being trimmed, and how many of its rows have been removed so far. */
   private @Nullable FlushResult current;
 
   private int droppedTableRows;
@@ -29,22 +29,22 @@ final class Trimmer {
     this.slabs = slabs;
   }
 
-  /** Adds the result of a transaction. Writer thread, in the order of the transactions. */
+  /** Queues the result of a transaction. The writer thread calls this in transaction order. */
   void add(FlushResult done) {
     stored.add(done);
   }
 
-  /** Whether there is anything to remove. */
   boolean hasWork() {
     return current != null || !stored.isEmpty();
   }
 
   /**
-   * Removes a limited number of rows. A key that was written again meanwhile keeps its new row.
+   * Removes up to {@code maxRows} rows. A key that has been written again in the meantime keeps its
+   * newer row.
    *
-   * @param logicalBytes the current byte count, for the state
-   * @return a state without the rows, to be published and then {@linkplain SlabAllocator#published
-   *     announced}; the same state when nothing has changed
+   * @param logicalBytes the current logical size, to record in the new state
+   * @return the trimmed state, which the caller must publish and then {@linkplain
+   *     SlabAllocator#published report to the allocator}, or the same state if nothing has changed
    */
   HeapState trim(HeapState old, long logicalBytes, int maxRows) {
     if (!hasWork() && logicalBytes == old.state().logicalBytes()) {
@@ -82,7 +82,8 @@ final class Trimmer {
     }
     ChangeWindow<Row> tail = old.tail();
     if (storedThrough > 0) {
-      // A large value is not in a slab, so its row would keep it on the heap.
+      // Copy the window: large values are not in slabs, so dropped rows would keep them on the
+      // heap.
       tail = tail.copyFrom(tail.lowerBound(storedThrough + 1, 0));
     }
     EngineState state = old.state().withLogicalBytes(logicalBytes);
@@ -101,13 +102,13 @@ final class Trimmer {
   }
 
   /**
-   * The rows that the heap does not need any more after a store transaction.
+   * The rows that the heap no longer needs after a store transaction.
    *
    * @param merged rows that are now in {@code latest} or {@code dead}
    * @param superseded rows that will never be merged, because their keys have changed again
    * @param tables table rows that the store now contains
-   * @param historyThrough the store's history contains every change up to this main revision
+   * @param historyThrough the main revision up to which the stored history contains every change
    */
-  @SuppressWarnings("ArrayRecordComponent") // frozen, and never compared
+  @SuppressWarnings("ArrayRecordComponent") // never modified or compared
   record FlushResult(Row[] merged, Row[] superseded, TableRow[] tables, long historyThrough) {}
 }

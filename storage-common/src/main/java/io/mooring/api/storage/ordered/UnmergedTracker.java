@@ -3,9 +3,9 @@ package io.mooring.api.storage.ordered;
 import java.util.Arrays;
 
 /**
- * Finds the revision up to which all changes are merged, although they are merged in key order. It
- * counts the waiting changes per span of the history, not one by one, so its answer may be one span
- * too low. Writer thread.
+ * Tracks the revision up to which all changes are merged, even though merging proceeds in key
+ * order. It counts the unmerged changes per span of history rather than individually, so the result
+ * may be up to one span too low. Writer thread only.
  *
  * <pre>
  *   history  ──────|─────────|─────────|─────────|───► newest
@@ -16,7 +16,8 @@ import java.util.Arrays;
 final class UnmergedTracker {
 
   /**
-   * Number of spans for the history that a start replays; their individual sizes are unknown then.
+   * Number of spans for the history replayed at startup. Their individual weights are unknown at
+   * that point.
    */
   private static final int FOUND_SPANS = 64;
 
@@ -25,18 +26,16 @@ final class UnmergedTracker {
   private long[] weightBefore = new long[FOUND_SPANS];
   private int[] waiting = new int[FOUND_SPANS];
 
-  /**
-   * The spans in use are {@code [first, end)}. Spans before them have no waiting changes any more.
-   */
+  /** The spans in use are {@code [first, end)}. Earlier spans have no unmerged changes left. */
   private int first;
 
   private int end;
   private long newestMain;
 
   /**
-   * Divides the history that a start replays into spans of equal length.
+   * Divides the history replayed at startup into spans of equal length.
    *
-   * @param spanWeight history weight of one span
+   * @param spanWeight the history weight of each new span
    */
   UnmergedTracker(StoreMeta meta, long spanWeight) {
     this.spanWeight = spanWeight;
@@ -51,15 +50,15 @@ final class UnmergedTracker {
     end = spans;
   }
 
-  /** Counts a waiting change that a start found in the history. */
+  /** Counts an unmerged change that was found in the history at startup. */
   void addRecovered(long main) {
     waiting[spanOf(main)]++;
   }
 
   /**
-   * Counts a new waiting change.
+   * Counts a new unmerged change.
    *
-   * @param historyWeight weight of the history before this change
+   * @param historyWeight the history weight before this change
    */
   void add(long main, long historyWeight) {
     // All changes of one revision must be counted in the same span, because remove() searches by
@@ -88,7 +87,7 @@ final class UnmergedTracker {
     end++;
   }
 
-  /** Removes a change that was merged, or that a later change of its key replaces. */
+  /** Removes a change that has been merged, or superseded by a later change of its key. */
   void remove(long main) {
     int span = spanOf(main);
     if (--waiting[span] < 0) {
@@ -101,7 +100,7 @@ final class UnmergedTracker {
     return found >= 0 ? found : -found - 2;
   }
 
-  /** Updates {@code mergedThrough} and {@code mergedWeight}. They never fall. */
+  /** Updates {@code mergedThrough} and {@code mergedWeight}, which never decrease. */
   void updateMergedThrough(StoreMeta meta) {
     while (first < end && waiting[first] == 0) {
       first++;

@@ -4,20 +4,20 @@ import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineOption;
 
 /**
- * Where an {@link OrderedEngine} keeps the newest value of a key.
+ * Determines where an {@link OrderedEngine} stores the newest value of a key.
  *
- * <p>An <em>inline</em> value is stored with its key, and in the history too, so a list reads the
- * store in order. A <em>separate</em> value is stored in the history alone. The keys then fit into
- * few pages, which makes scattered writes cheap, and reading a value takes a second lookup.
+ * <p>An <em>inline</em> value is stored both with its key and in the history, so a range read scans
+ * the store sequentially. A <em>separate</em> value is stored only in the history. The keys then
+ * fit in fewer pages, which makes random writes cheap, but reading a value takes a second lookup.
  *
- * <p>A layout applies to what is written; a store may have values of both kinds. Separate values
- * need a store that <em>prunes</em> its history; see {@link Compactor}. With many keys or a long
- * history that is also far cheaper for inline values. Such a store has format 3, which releases
- * without this class refuse to open.
+ * <p>A layout affects only new writes, so a store may contain both kinds of values. Separate values
+ * require a store that <em>prunes</em> its history; see {@link Compactor}. With many keys or a long
+ * history, pruning is much cheaper for inline values too. A pruning store uses format 3, which
+ * releases that predate this class cannot open.
  */
 public final class ValueLayout {
 
-  /** The option {@code value-layout}, which {@link #of(EngineConfig)} reads. */
+  /** The {@code value-layout} option, which {@link #of(EngineConfig)} reads. */
   public static final EngineOption<String> OPTION =
       EngineOption.oneOf(
           "value-layout",
@@ -27,22 +27,31 @@ public final class ValueLayout {
           "inline",
           "separate");
 
-  /** All values are inline. */
+  /** The layout that stores all values inline. */
   public static final ValueLayout INLINE = separateFrom(Long.MAX_VALUE, 0);
 
-  /** With fewer keys a pass of the merge brings many changes to each page in any case. */
+  /**
+   * In a smaller store, each merge pass already writes many changes per page, so separate values
+   * would gain little.
+   */
   private static final long AUTO_KEYS = 200_000;
 
-  /** With fewer keys, the versions that truncation copies fit into a few pages. */
+  /**
+   * In a smaller store, the versions that truncation copies fit in a few pages, so pruning would
+   * gain little.
+   */
   private static final long AUTO_PRUNING_KEYS = 20_000;
 
-  /** Truncation walks all history that stays, so {@code auto} prunes a store of this size. */
+  /**
+   * Truncation scans all retained history, so {@code auto} switches to pruning once a store reaches
+   * this size.
+   */
   static final long AUTO_PRUNING_BYTES = 32 << 20;
 
   /** The default of {@link #largePayloadBytes}. */
   private static final int LARGE_PAYLOAD_BYTES = 2 << 10;
 
-  /** A smaller payload saves too little to be worth the second lookup. */
+  /** Separating a smaller payload saves too little to justify the second lookup. */
   private static final int SEPARATE_PAYLOAD_BYTES = 96;
 
   private final long pruningKeys;
@@ -50,7 +59,10 @@ public final class ValueLayout {
   private final long minKeys;
   private final int minPayloadBytes;
 
-  /** A pruned history keeps live versions, so a payload of this size is not stored again. */
+  /**
+   * Payloads of at least this size are separated even in a store with fewer than {@link #minKeys}
+   * keys, because a pruned history already keeps live versions.
+   */
   private final int largePayloadBytes;
 
   ValueLayout(long pruningKeys, long minKeys, int minPayloadBytes) {
@@ -71,26 +83,28 @@ public final class ValueLayout {
   }
 
   /**
-   * Returns a layout that separates values while a store has many keys.
+   * Returns a layout that separates values while the store has many keys.
    *
-   * @param minKeys unless this is 0, a store that is opened with so many keys and has never
-   *     separated values stays inline, so that an upgrade alone does not change its format
-   * @param minPayloadBytes smaller payloads are inline
+   * @param minKeys the key count from which values are separated. Unless this is 0, a store that
+   *     already has this many keys when it is opened and has never separated values stays inline,
+   *     so that an upgrade alone does not change its format
+   * @param minPayloadBytes payloads smaller than this stay inline
    */
   public static ValueLayout separateFrom(long minKeys, int minPayloadBytes) {
     return new ValueLayout(minKeys, minKeys, minPayloadBytes);
   }
 
-  /** Returns the layout that the user has chosen by {@link #OPTION}, or its default. */
+  /** Returns the layout that the user selected with {@link #OPTION}, or the default layout. */
   public static ValueLayout of(EngineConfig config) {
     return of(config, LARGE_PAYLOAD_BYTES);
   }
 
   /**
-   * Like {@link #of(EngineConfig)}, for a store whose costs differ from the usual ones.
+   * Like {@link #of(EngineConfig)}, for a store with atypical storage costs.
    *
-   * @param largePayloadBytes {@code auto} separates payloads of this size already from 20,000 keys
-   *     on; 2 KiB by default. Less saves disk in a store without compression, and slows its lists
+   * @param largePayloadBytes the payload size from which {@code auto} separates values as soon as
+   *     the store has 20,000 keys; 2 KiB by default. A lower value saves disk space in an
+   *     uncompressed store, but slows down its range reads
    */
   public static ValueLayout of(EngineConfig config, int largePayloadBytes) {
     return switch (config.option(OPTION).orElse("auto")) {
@@ -106,7 +120,10 @@ public final class ValueLayout {
     };
   }
 
-  /** The layout in force for a store that is being opened. Only growth may change its format. */
+  /**
+   * Returns the effective layout for a store that is being opened. Only growth may change the
+   * store's format, so key thresholds that it already exceeds are ignored.
+   */
   ValueLayout forStore(StoreMeta opened) {
     if (minKeys == 0 || opened.pruning || opened.keyCount < pruningKeys) {
       return this;
@@ -116,9 +133,9 @@ public final class ValueLayout {
   }
 
   /**
-   * Whether a store should begin to prune its history.
+   * Returns whether a store should start pruning its history.
    *
-   * @param newBytes what was written to it since it was opened
+   * @param newBytes the bytes written since the store was opened
    */
   boolean prunes(StoreMeta meta, long newBytes) {
     long storedBytes = meta.writtenBytes - meta.reclaimedBytes;

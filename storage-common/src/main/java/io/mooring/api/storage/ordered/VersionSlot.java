@@ -7,9 +7,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds one change while it is read, from the heap or from the store: the numbers are copied, the
- * bytes are borrowed from the row, the view or the cursor. Reads reuse one slot for many changes,
- * to avoid an object for each. One thread at a time.
+ * A mutable holder for the change being read, whether from the heap or the store. Numbers are
+ * copied into it, while bytes are borrowed from the row, view or cursor. Reads reuse one slot to
+ * avoid allocating an object per change. Not thread-safe.
  */
 final class VersionSlot {
 
@@ -33,41 +33,44 @@ final class VersionSlot {
   int ancestorLongs;
 
   /**
-   * Whether the links still have to be taken from the row or decoded from {@link #payloadHolder}.
+   * Whether the links have yet to be copied from the row or decoded from {@link #payloadHolder}.
    */
   boolean linksPending;
 
   int linksOffset;
   int linksLength;
 
-  /** The key inside the stored record; empty when the record does not contain its key. */
+  /** The key inside the stored record. Set only by records that contain their key. */
   ByteBuffer key = NOTHING;
 
-  /** The borrowed bytes with the payload, and its position in them. */
+  /** The borrowed buffer that contains the payload, and the payload's location in it. */
   ByteBuffer payloadHolder = NOTHING;
 
   int payloadOffset;
   int payloadLength;
 
   /**
-   * Checksum of a large payload, which is verified when the payload is read; otherwise {@link
-   * #UNCHECKED}.
+   * The checksum of a large payload, which is verified when the payload is read, or {@link
+   * #UNCHECKED} for other payloads.
    */
   long payloadCrc = UNCHECKED;
 
   static final long UNCHECKED = -1;
 
-  /** Whether the payload is not here, but in the history; see {@link StoreReads#fetchPayload}. */
+  /**
+   * Whether the record only refers to a payload in the history; see {@link
+   * StoreReads#fetchPayload}.
+   */
   boolean reference;
 
-  /** The heap row in this slot; null when it holds stored bytes. */
+  /** The heap row in this slot, or null if the slot holds a stored record. */
   @Nullable Row row;
 
   boolean tombstone() {
     return version == 0;
   }
 
-  /** Puts a heap row into the slot. */
+  /** Loads a heap row into the slot. */
   void show(Row shown) {
     row = shown;
     reference = false;
@@ -81,7 +84,7 @@ final class VersionSlot {
     payloadCrc = UNCHECKED;
   }
 
-  /** Copies the links of the row. Only reads of old revisions need them. */
+  /** Copies the given links into the slot. Only historical reads need them. */
   void takeLinks(Links links) {
     previousMain = links.previousMain;
     previousSub = links.previousSub;
@@ -110,15 +113,15 @@ final class VersionSlot {
     ancestors[ancestorLongs++] = packed;
   }
 
-  /** A read-only, borrowed view of the payload with a verified checksum. */
+  /** Verifies the payload's checksum and returns a borrowed, read-only view of it. */
   ByteBuffer payload(RecordCodec codec) {
     Row shown = row;
     return shown != null ? shown.payloadView() : narrow(payloadHolder.asReadOnlyBuffer(), codec);
   }
 
   /**
-   * Like {@link #payload}, but may return the record's own buffer, with its position and limit
-   * moved. A list then allocates nothing for a row.
+   * Like {@link #payload}, but may return the record's own buffer with its position and limit
+   * adjusted, which saves a range read one allocation per row.
    */
   ByteBuffer payloadInPlace(RecordCodec codec) {
     return row == null && payloadHolder.isReadOnly()
@@ -137,7 +140,7 @@ final class VersionSlot {
     return payload;
   }
 
-  /** Copies the payload, so that the slot does not depend on borrowed bytes any more. */
+  /** Copies the payload, so that the slot no longer depends on borrowed bytes. */
   void detach(RecordCodec codec) {
     if (row == null) {
       RecordCodec.decodeLinks(this);
@@ -147,7 +150,7 @@ final class VersionSlot {
     }
   }
 
-  /** The change as a heap row. */
+  /** Returns the change as a heap row. */
   Row toRow(byte[] rowKey, boolean withPayload, boolean deadBefore, RecordCodec codec) {
     Row shown = row;
     if (shown != null) {
@@ -157,12 +160,15 @@ final class VersionSlot {
     return new Row(described(rowKey, payload), payloadLength, links(), deadBefore);
   }
 
-  /** The change as a heap row without payload and links. */
+  /** Returns the change as a heap row without its payload and links. */
   Row description(byte[] rowKey, boolean deadBefore) {
     return new Row(described(rowKey, null), payloadLength, null, deadBefore);
   }
 
-  /** The change as a version for the caller of the engine; it must not be a tombstone. */
+  /**
+   * Converts the change to a {@link Version} for the engine's caller. The change must not be a
+   * tombstone.
+   */
   Version toVersion(byte[] versionKey, boolean withPayload, RecordCodec codec) {
     Row shown = row;
     if (shown != null && (!withPayload || shown.hasPayload())) {
@@ -176,7 +182,7 @@ final class VersionSlot {
     return new Version(versionKey, createRevision, main, sub, version, leaseId, payload);
   }
 
-  /** The links as an object. */
+  /** Decodes the links and returns a copy of them. */
   Links links() {
     RecordCodec.decodeLinks(this);
     if (previousMain == 0) {

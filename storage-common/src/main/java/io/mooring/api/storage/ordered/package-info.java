@@ -1,15 +1,16 @@
 /**
- * A complete {@link io.mooring.api.storage.MvccEngine} on top of any ordered byte store. LMDB and
- * RocksDB only implement {@link io.mooring.api.storage.ordered.OrderedStore}; byte layout, commits
- * in the background, merging, reads at a revision and compaction are written once, here.
+ * Implements a complete {@link io.mooring.api.storage.MvccEngine} on top of any ordered byte store.
+ * The LMDB and RocksDB engines implement only {@link io.mooring.api.storage.ordered.OrderedStore},
+ * and share this package's record layout, background commits, merging, historical reads and
+ * compaction.
  *
- * <p>{@code OrderedEngine} is the place to start. The apply thread changes the heap state, one
- * writer thread per engine changes the store, and any number of threads read both.
+ * <p>Start with {@link io.mooring.api.storage.ordered.OrderedEngine}. The apply thread modifies the
+ * heap state, one writer thread per engine modifies the store, and any number of threads read both.
  *
- * <p>Engines of other projects may rely on the public classes of this package, in all later
- * releases.
+ * <p>The public classes in this package are a supported API: third-party engines may rely on them
+ * in all later releases.
  *
- * <p>The package never depends on a concrete store, protobuf or Vert.x.
+ * <p>This package never depends on a concrete store, protobuf or Vert.x.
  */
 @NullMarked
 package io.mooring.api.storage.ordered;

@@ -4,7 +4,10 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** Four bytes of a key as a number, which can be compared without reading the key. */
+/**
+ * Packs four bytes of a key into an {@code int}, which can then be compared without accessing the
+ * key.
+ */
 public final class KeyHead {
 
   private static final VarHandle INT =
@@ -13,8 +16,9 @@ public final class KeyHead {
   private KeyHead() {}
 
   /**
-   * Returns the bytes from an offset on, with zeros after the key's end. Of two keys that are equal
-   * before the offset, the one with the lower number is lower; equal numbers say nothing.
+   * Returns the four bytes at an offset, padded with zeros past the end of the key. If two keys are
+   * equal before the offset, the one with the lower result sorts first. Equal results are
+   * inconclusive.
    */
   public static int of(byte[] key, int offset) {
     if (offset + Integer.BYTES <= key.length) {

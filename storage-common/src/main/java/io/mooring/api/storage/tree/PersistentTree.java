@@ -4,13 +4,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable ordered map from byte arrays, in unsigned order, to values: a copy-on-write B+tree.
- * A change creates a new tree that shares all but one path of nodes with the old tree. {@link
- * #edit()} applies many changes and copies each node at most once.
+ * An immutable map from byte arrays to values, sorted in unsigned byte order and implemented as a
+ * copy-on-write B+tree. A change creates a new tree that shares all but one path of nodes with the
+ * old tree. Use {@link #edit()} to apply many changes while copying each node at most once.
  *
- * <p>Any thread may read any tree, however it got the reference, because everything is reached
- * through final fields. Key arrays must not change after they are handed over, and the tree returns
- * them without copying. Values are never null.
+ * <p>Any thread may read a tree, even without safe publication, because all of its state is reached
+ * through final fields. Key arrays must not be modified after they are passed in, and are returned
+ * without copying. Values are never null.
  */
 public final class PersistentTree<V> implements TreeReader<V> {
 
@@ -25,8 +25,8 @@ public final class PersistentTree<V> implements TreeReader<V> {
     this.height = height;
   }
 
-  /** The tree without entries. */
-  @SuppressWarnings("unchecked") // it holds no value of any type
+  /** Returns the empty tree. */
+  @SuppressWarnings("unchecked") // the empty tree contains no values
   public static <V> PersistentTree<V> empty() {
     return (PersistentTree<V>) EMPTY;
   }
@@ -36,7 +36,6 @@ public final class PersistentTree<V> implements TreeReader<V> {
     return root.size();
   }
 
-  /** Whether the tree has no entries. */
   public boolean isEmpty() {
     return root.count == 0;
   }
@@ -46,15 +45,15 @@ public final class PersistentTree<V> implements TreeReader<V> {
     return Search.get(root, key);
   }
 
-  /** The number of keys below a key, in O(log n). */
+  /** Returns the number of keys less than the given key, in O(log n). */
   public long rank(byte[] key) {
     return Search.rank(root, key);
   }
 
   /**
-   * The value of the key with a {@link #rank}, in O(log n).
+   * Returns the value of the key with the given {@link #rank}, in O(log n).
    *
-   * @throws IndexOutOfBoundsException unless the rank is at least 0 and below the size
+   * @throws IndexOutOfBoundsException if the rank is negative or not less than the size
    */
   public V valueAt(long rank) {
     return Search.valueAt(root, Objects.checkIndex(rank, size()));
@@ -65,7 +64,7 @@ public final class PersistentTree<V> implements TreeReader<V> {
     return Search.count(root, from, to);
   }
 
-  /** A cursor that stands before the first entry. */
+  /** Returns a cursor positioned before the first entry. */
   public TreeCursor<V> cursor() {
     return cursor(Search.NO_BYTES, null);
   }
@@ -75,20 +74,20 @@ public final class PersistentTree<V> implements TreeReader<V> {
     return new TreeCursor<>(root, height, from, to);
   }
 
-  /** A tree with one entry added or replaced. */
+  /** Returns a tree with one entry added or replaced. */
   public PersistentTree<V> put(byte[] key, V value) {
     TreeEditor<V> editor = edit();
     editor.put(key, value);
     return editor.freeze();
   }
 
-  /** A tree without a key; this tree when it does not contain the key. */
+  /** Returns a tree without the given key, or this tree if the key is absent. */
   public PersistentTree<V> remove(byte[] key) {
     TreeEditor<V> editor = edit();
     return editor.remove(key) == null ? this : editor.freeze();
   }
 
-  /** An editor that starts with the content of this tree. For one thread. */
+  /** Returns an editor initialized with this tree's contents. The editor is not thread-safe. */
   public TreeEditor<V> edit() {
     return new TreeEditor<>(root, height);
   }

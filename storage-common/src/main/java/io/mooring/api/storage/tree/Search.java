@@ -4,7 +4,7 @@ import io.mooring.api.storage.tree.TreeNode.Branch;
 import io.mooring.api.storage.tree.TreeNode.Leaf;
 import org.jspecify.annotations.Nullable;
 
-/** Lookups that start at a root node. Trees and editors share them. */
+/** Lookups from a root node, shared by trees and editors. */
 @SuppressWarnings("TypeParameterUnusedInFormals") // nodes do not carry the type of their values
 final class Search {
 
@@ -57,8 +57,8 @@ final class Search {
   }
 
   /**
-   * Number of entries in the first children of a branch. It adds up the shorter side, so it visits
-   * at most half of the children.
+   * Returns the number of entries in a branch's first {@code end} children. It sums whichever side
+   * is shorter, so it visits at most half of the children.
    */
   private static long sizeOfFirst(Branch branch, int end) {
     long sum = 0;

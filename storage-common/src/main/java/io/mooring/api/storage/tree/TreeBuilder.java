@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds a tree from entries in ascending order. It creates each node once, from the leaves up. A
- * builder is for one thread and one tree.
+ * Bulk-loads a tree from entries in ascending key order, creating each node once from the leaves
+ * up. A builder builds a single tree and is not thread-safe.
  */
 public final class TreeBuilder<V> {
 
-  /** Entries of a new node. The free space keeps the first changes from splitting every node. */
+  /** Entries per new node. The spare capacity keeps the first inserts from splitting every node. */
   private static final int FILL = TreeNode.MERGED_MAX;
 
   /** No editor ever gets this token, so the nodes never change after the build. */
@@ -20,7 +20,10 @@ public final class TreeBuilder<V> {
   private final List<TreeNode> leaves = new ArrayList<>();
   private Leaf leaf = new Leaf(token);
 
-  /** Adds an entry. Its key must be above all earlier keys and must not change afterwards. */
+  /**
+   * Adds an entry. Its key must be greater than all earlier keys and must not be modified
+   * afterward.
+   */
   public void add(byte[] key, V value) {
     if (leaf.count == FILL) {
       leaves.add(leaf);
@@ -31,7 +34,7 @@ public final class TreeBuilder<V> {
     leaf.count++;
   }
 
-  /** The tree with all added entries. Call it once. */
+  /** Returns the tree of all added entries. May be called only once. */
   public PersistentTree<V> build() {
     leaves.add(leaf);
     leaves.forEach(TreeNode::reindex);

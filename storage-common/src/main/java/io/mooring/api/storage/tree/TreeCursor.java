@@ -6,8 +6,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A forward cursor over a range of a tree. One thread at a time. A cursor over a frozen tree is
- * valid for ever; a cursor over an editor is valid until the next change of the editor.
+ * A forward cursor over a range of a tree. Not thread-safe. A cursor over a frozen tree stays valid
+ * forever, while a cursor over an editor is valid only until the next edit.
  */
 public final class TreeCursor<V> {
 
@@ -17,9 +17,7 @@ public final class TreeCursor<V> {
   private Leaf leaf;
   private int index;
 
-  /**
-   * End of the range inside {@link #leaf}. It makes key comparisons unnecessary in {@link #next}.
-   */
+  /** The end of the range within {@link #leaf}, which saves {@link #next} from comparing keys. */
   private int end;
 
   TreeCursor(TreeNode root, int height, byte[] from, byte @Nullable [] to) {
@@ -57,14 +55,14 @@ public final class TreeCursor<V> {
   }
 
   /**
-   * The key of the current entry; the array never changes. Valid only after {@link #next} returned
-   * true.
+   * Returns the current entry's key, whose array is never modified. Valid only after {@link #next}
+   * has returned true.
    */
   public byte[] key() {
     return leaf.keys[index];
   }
 
-  /** The value of the current entry. Valid only after {@link #next} returned true. */
+  /** Returns the current entry's value. Valid only after {@link #next} has returned true. */
   public V value() {
     return Search.value(leaf, index);
   }

@@ -9,9 +9,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A tree that one thread is changing. The editor changes its own nodes in place, so a batch copies
- * each node once, however many changes it makes. {@link #freeze()} returns the current content as a
- * tree; the editor can continue afterwards and copies again.
+ * A mutable version of a tree, for use by a single thread. The editor modifies the nodes that it
+ * owns in place, so a batch copies each node only once, however many changes it makes. {@link
+ * #freeze()} returns the current contents as an immutable tree. Editing may continue afterward, and
+ * then copies nodes again.
  */
 public final class TreeEditor<V> implements TreeReader<V> {
 
@@ -21,7 +22,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
   /** Marks the nodes that this editor may change in place; replaced by {@link #freeze()}. */
   private Object token = new Object();
 
-  // Additional results of the recursive methods, beside the node that they return.
+  // Additional results of the recursive methods, besides the node that they return.
   private @Nullable V previous;
   private @Nullable TreeNode splitRight;
   private byte[] splitKey = Search.NO_BYTES;
@@ -54,8 +55,8 @@ public final class TreeEditor<V> implements TreeReader<V> {
   /**
    * Adds an entry or replaces its value.
    *
-   * @param key must not change afterwards; kept only when it is new
-   * @return the replaced value, or null when the key is new
+   * @param key must not be modified afterward; retained only if the key is new
+   * @return the previous value, or null if the key is new
    */
   public @Nullable V put(byte[] key, V value) {
     previous = null;
@@ -88,8 +89,8 @@ public final class TreeEditor<V> implements TreeReader<V> {
   }
 
   /**
-   * Removes the entries that still have the given values, by identity. Values in the order of their
-   * keys cost one walk for each leaf, not for each value; any other order is correct, too.
+   * Removes the entries that still have the given values, compared by identity. Any order is
+   * correct, but values sorted by key cost one tree descent per leaf instead of one per value.
    *
    * @param keyOf returns the key under which a value was put
    */
@@ -100,7 +101,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
     }
   }
 
-  /** The current content as an immutable tree. */
+  /** Returns the current contents as an immutable tree. */
   public PersistentTree<V> freeze() {
     token = new Object();
     return new PersistentTree<>(root, height);
@@ -161,8 +162,8 @@ public final class TreeEditor<V> implements TreeReader<V> {
       branch.insert(at, separator, child);
       return;
     }
-    // The entries of the new child are already part of branch.size: until now they belonged to its
-    // left neighbour.
+    // branch.size already includes the new child's entries, which until now belonged to its left
+    // sibling.
     Branch right = new Branch(token);
     int middle = splitPoint(at);
     long total = branch.size;
@@ -183,14 +184,16 @@ public final class TreeEditor<V> implements TreeReader<V> {
   }
 
   /**
-   * Splits in the middle, except for an insert at the end: keys that arrive in order leave full
-   * nodes behind.
+   * Splits in the middle unless the insert is at the end, so that sequential inserts produce full
+   * nodes.
    */
   private static int splitPoint(int insertAt) {
     return insertAt == TreeNode.MAX ? TreeNode.MAX : TreeNode.MAX / 2;
   }
 
-  /** Lets a function remove entries from the leaf to which a key belongs. */
+  /**
+   * Applies {@code remover} to the leaf whose range contains a key, and then rebalances the tree.
+   */
   private void removeFromLeafOf(byte[] key, Consumer<Leaf> remover) {
     root = remove(root, key, remover);
     while (root instanceof Branch branch && branch.count == 1) {
@@ -224,12 +227,12 @@ public final class TreeEditor<V> implements TreeReader<V> {
     } else if (at + 1 < branch.count && mergeable(count, branch.child(at + 1).count)) {
       merge(branch, at);
     } else if (count == 0) {
-      // It was the only child, so this branch is empty too and its parent removes it.
+      // This was the only child, so the branch is now empty too, and its parent will remove it.
       branch.remove(at);
     }
   }
 
-  /** An empty node is always merged, however full its neighbour is. */
+  /** An empty node is always merged, no matter how full its sibling is. */
   private static boolean mergeable(int left, int right) {
     return left + right <= TreeNode.MERGED_MAX || left == 0 || right == 0;
   }
@@ -250,7 +253,10 @@ public final class TreeEditor<V> implements TreeReader<V> {
     parent.remove(at + 1);
   }
 
-  /** Removes the next values of a list from a leaf: the first of them, and those that follow it. */
+  /**
+   * Removes the next value in a list from its leaf, along with any subsequent values in the same
+   * leaf.
+   */
   private static final class ValueRemover<V> implements Consumer<Leaf> {
 
     private final List<V> values;
@@ -263,7 +269,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // identity is meant
+    @SuppressWarnings("ReferenceEquality") // identity comparison is intended
     public void accept(Leaf leaf) {
       int first = leaf.find(keyOf.apply(values.get(next)));
       if (first < 0) {
@@ -280,9 +286,9 @@ public final class TreeEditor<V> implements TreeReader<V> {
         }
         int order = Arrays.compareUnsigned(leaf.keys[at], keyOf.apply(value));
         if (order > 0) {
-          break; // absent or out of order: the next walk decides
+          break; // absent or out of order: leave it to the next descent
         } else if (order == 0) {
-          next++; // its key has another value by now
+          next++; // the key has a different value now
         }
       }
       leaf.removeAll(removedBits);

@@ -4,29 +4,29 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of the B+tree. Only the editor whose token the node carries may change it. Freezing an
+ * A node of the B+tree. Only the editor whose token the node carries may modify it. Freezing an
  * editor discards its token, so its nodes never change again.
  *
- * <p>Invariants: keys ascend strictly in unsigned order; only an empty root has count 0; all leaves
- * have the same depth; a node that is at most a quarter full has neighbours that are too full to
- * merge with.
+ * <p>Invariants: keys are in strictly ascending unsigned order; only an empty root has a count of
+ * 0; all leaves are at the same depth; and if a node is at most a quarter full, its siblings are
+ * too full to merge with it.
  *
- * <p>Each key is an array of its own, so comparing it is likely to miss the processor's cache. A
- * search therefore compares the node's common prefix once, then the next four bytes of each key,
- * its <em>head</em>, and reads a key only when the heads are equal.
+ * <p>Each key is a separate array, so comparing it is likely to cause a CPU cache miss. A search
+ * therefore compares the node's common prefix once, and then the next four bytes of each key,
+ * called its <em>head</em>. It reads a key only if the heads are equal.
  */
 abstract class TreeNode {
 
   /**
-   * Entries of a full node. A scattered put copies a leaf, which with 32 has less than 500 bytes.
+   * Maximum entries per node. A random put copies a leaf, which at 32 entries is under 500 bytes.
    */
   static final int MAX = 32;
 
-  /** With this many entries or fewer, a node tries to merge with a neighbour. */
+  /** A node with this many entries or fewer tries to merge with a sibling. */
   static final int SPARSE = MAX / 4;
 
   /**
-   * The largest count after a merge. The free space keeps the next put from splitting the merged
+   * Maximum entries after a merge. The spare capacity keeps the next put from splitting the merged
    * node.
    */
   static final int MERGED_MAX = MAX * 3 / 4;
@@ -38,7 +38,10 @@ abstract class TreeNode {
   final byte[][] keys = new byte[MAX][];
   int count;
 
-  /** A prefix of all keys that are compared; not always the longest. Copies of a node share it. */
+  /**
+   * A common prefix of all compared keys, though not always the longest one. Shared between copies
+   * of a node.
+   */
   private byte[] prefix = Search.NO_BYTES;
 
   private final int[] heads = new int[MAX];
@@ -47,16 +50,18 @@ abstract class TreeNode {
     this.owner = owner;
   }
 
-  /** Number of entries in this node and below. */
+  /** Returns the number of entries in this subtree. */
   abstract long size();
 
-  /** Index of the first key at or above {@code key}; {@code count} when all keys are below it. */
+  /**
+   * Returns the index of the first key at or above {@code key}, or {@code count} if there is none.
+   */
   final int lowerBound(byte[] key) {
     int found = find(key);
     return found >= 0 ? found : -found - 1;
   }
 
-  /** Index of a key, or {@code -(insertion point) - 1} when the key is not here. */
+  /** Returns the index of a key, or {@code -(insertion point) - 1} if the key is absent. */
   final int find(byte[] key) {
     int low = firstCompared();
     int high = count;
@@ -91,8 +96,8 @@ abstract class TreeNode {
   }
 
   /**
-   * Index of the first head at or above a number. The search has no branch that depends on the
-   * heads, since the processor would guess every other one wrong.
+   * Returns the index of the first head at or above {@code head}. The search is branchless, because
+   * the CPU would mispredict half of the branches that depend on the heads.
    */
   private int firstHeadFrom(int head, int from, int to) {
     int low = from;
@@ -107,7 +112,10 @@ abstract class TreeNode {
     return this instanceof Branch ? 1 : 0;
   }
 
-  /** 0 if a key has the prefix, and otherwise its order relative to all keys that have it. */
+  /**
+   * Returns 0 if a key starts with the prefix, and otherwise its order relative to all keys that
+   * do.
+   */
   private int comparePrefix(byte[] key) {
     return Arrays.compareUnsigned(
         key, 0, Math.min(key.length, prefix.length), prefix, 0, prefix.length);
@@ -117,7 +125,7 @@ abstract class TreeNode {
     return KeyHead.of(key, prefix.length);
   }
 
-  /** Computes prefix and heads anew; needed after {@link #keys} were set directly. */
+  /** Recomputes the prefix and heads. Must be called after modifying {@link #keys} directly. */
   final void reindex() {
     int first = firstCompared();
     if (first < count) {
@@ -131,7 +139,7 @@ abstract class TreeNode {
     }
   }
 
-  /** Gives a new node the keys of another. */
+  /** Copies another node's keys into this new node. */
   final void copyKeys(TreeNode from) {
     count = from.count;
     prefix = from.prefix;
@@ -192,7 +200,7 @@ abstract class TreeNode {
       insertKey(index, key);
     }
 
-    /** Removes the entries whose indexes are the set bits of a number. */
+    /** Removes the entries whose indexes are set in a bit mask. */
     void removeAll(long indexBits) {
       int kept = Math.min(count, Long.numberOfTrailingZeros(indexBits));
       for (int i = kept; i < count; i++) {
@@ -244,7 +252,7 @@ abstract class TreeNode {
       return child;
     }
 
-    /** Index of the child whose range contains a key. */
+    /** Returns the index of the child whose range contains a key. */
     int childFor(byte[] key) {
       int found = find(key);
       return found >= 0 ? found : -found - 2;
@@ -261,7 +269,7 @@ abstract class TreeNode {
       return copy;
     }
 
-    /** Adds a child whose entries are already part of {@link #size}. */
+    /** Inserts a child whose entries are already included in {@link #size}. */
     void insert(int index, byte[] separator, TreeNode child) {
 
       System.arraycopy(children, index, children, index + 1, count - index);
@@ -269,7 +277,7 @@ abstract class TreeNode {
       insertKey(index, separator);
     }
 
-    /** Removes a child whose entries were moved to a neighbour. */
+    /** Removes a child whose entries have been moved to a sibling. */
     void remove(int index) {
 
       System.arraycopy(children, index + 1, children, index, count - index - 1);
@@ -277,7 +285,10 @@ abstract class TreeNode {
       children[count] = null;
     }
 
-    /** Appends children of another branch, the first one with a separator, and adds their sizes. */
+    /**
+     * Appends children from another branch, using {@code separator} for the first one, and adds
+     * their sizes to this branch's size.
+     */
     void append(Branch from, int first, int end, byte[] separator) {
       if (first == end) {
         return;

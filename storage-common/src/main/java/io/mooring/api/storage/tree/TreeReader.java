@@ -5,28 +5,28 @@ import org.jspecify.annotations.Nullable;
 /** The read operations that frozen trees and editors share. */
 public sealed interface TreeReader<V> permits PersistentTree, TreeEditor {
 
-  /** Number of entries; O(1). */
+  /** Returns the number of entries, in O(1). */
   long size();
 
-  /** The value of a key, or null. The key array is not kept. */
+  /** Returns a key's value, or null. The key array is not retained. */
   @Nullable V get(byte[] key);
 
   /**
-   * The number of keys in a range, in O(log n).
+   * Returns the number of keys in a range, in O(log n).
    *
-   * @param from first key, inclusive
-   * @param to end of the range, exclusive; null for no end. The range is empty unless it is above
-   *     {@code from}
+   * @param from the first key, inclusive
+   * @param to the end of the range, exclusive, or null for no upper bound. The range is empty
+   *     unless this is greater than {@code from}
    */
   long count(byte[] from, byte @Nullable [] to);
 
   /**
-   * A cursor that stands before the first entry of a range. It needs no closing. A cursor over an
-   * editor is valid until the next change of the editor.
+   * Returns a cursor positioned before the first entry of a range. It does not need to be closed. A
+   * cursor over an editor is valid only until the next edit.
    *
-   * @param from first key, inclusive
-   * @param to end of the range, exclusive; null for no end. The range is empty unless it is above
-   *     {@code from}
+   * @param from the first key, inclusive
+   * @param to the end of the range, exclusive, or null for no upper bound. The range is empty
+   *     unless this is greater than {@code from}
    */
   TreeCursor<V> cursor(byte[] from, byte @Nullable [] to);
 }

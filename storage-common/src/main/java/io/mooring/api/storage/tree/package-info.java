@@ -1,11 +1,13 @@
 /**
- * A persistent ordered map, for data that one thread writes and many threads read.
+ * A persistent (immutable) ordered map for data that one thread writes and many threads read. Start
+ * with {@link io.mooring.api.storage.tree.PersistentTree}.
  *
- * <p>A tree never changes. An editor belongs to one thread, which turns it into the next tree by
- * freezing it. Old trees stay valid and share all unchanged nodes with the newer ones. The package
- * owns no thread and does no I/O.
+ * <p>A tree never changes. A single thread makes changes in an editor, and freezes the editor to
+ * produce the next tree. Old trees stay valid and share all unchanged nodes with newer ones. This
+ * package starts no threads and performs no I/O.
  *
- * <p>Internal: it may change in any release, so engines of other projects must not use it.
+ * <p>This package is internal and may change in any release, so third-party engines must not use
+ * it.
  */
 @NullMarked
 package io.mooring.api.storage.tree;
