@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The report as one HTML file that needs nothing else. Text and bars are plain HTML; only the
- * curves need the script that is part of the file.
+ * Renders the report as a self-contained HTML file. Text and bars are plain HTML; only the curves
+ * need the embedded script.
  */
 public final class HtmlReport {
 
@@ -32,7 +32,7 @@ public final class HtmlReport {
   /**
    * Returns the whole page.
    *
-   * @throws IOException when the program lacks a file that belongs to it
+   * @throws IOException if a bundled resource is missing
    */
   public static String of(Report report) throws IOException {
     return new HtmlReport(report).page();
@@ -118,7 +118,7 @@ public final class HtmlReport {
     element("p", "soft", section.description());
     out.append("<div class=\"grid\">\n");
     for (int i = 0; i < section.metrics().size(); i++) {
-      // Behind the first there are two in a row; an odd one at the end fills its row.
+      // After the first card there are two per row, and an odd one at the end fills its row.
       boolean alone = i == section.metrics().size() - 1 && i % 2 == 1;
       bars(section.metrics().get(i), i == 0 || alone);
     }
@@ -201,7 +201,7 @@ public final class HtmlReport {
         : text.substring(0, 1).toUpperCase(Locale.ROOT) + text.substring(1);
   }
 
-  /** Gives the usual targets the same colour on every page. */
+  /** Returns a target's CSS color class. The common targets have the same color in every report. */
   private String colour(String target) {
     int usual = USUAL_TARGETS.indexOf(target);
     if (usual >= 0) {
@@ -215,7 +215,10 @@ public final class HtmlReport {
     return "c" + (USUAL_TARGETS.size() + Math.max(0, others.indexOf(target)) % OTHER_COLOURS);
   }
 
-  /** Draws the histograms side by side, with the counts, since a tail is too thin for a bar. */
+  /**
+   * Draws the histograms side by side. It also prints the counts, because the tail's bars are too
+   * small to see.
+   */
   private void histogram(Latencies latencies) {
     Metric samples = latencies.samples();
     List<String> targets = report.targetsIn(List.of(samples));
@@ -246,7 +249,10 @@ public final class HtmlReport {
     out.append("</div>\n");
   }
 
-  /** Adds a legend, and a box in which the script draws the data that the attributes name. */
+  /**
+   * Adds a legend, and a container in which the script draws the data that {@code attributes}
+   * identify.
+   */
   private void chart(Collection<String> targets, String attributes) {
     out.append("<div class=\"legend\">");
     for (String target : targets) {

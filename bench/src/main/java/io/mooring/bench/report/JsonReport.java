@@ -11,7 +11,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The report as JSON, for programs that compare results. */
+/** Renders the report as JSON, for tools that compare results. */
 public final class JsonReport {
 
   private JsonReport() {}
@@ -86,7 +86,9 @@ public final class JsonReport {
     return Double.isInfinite(value) ? null : value;
   }
 
-  /** Only programs that read this field get it: nothing in the verdict follows from it. */
+  /**
+   * Builds the {@code scores} field, which exists only in the JSON. The verdict does not use it.
+   */
   private static JsonObject scores(List<Answer> answers) {
     JsonObject scores = new JsonObject();
     answers.stream()
@@ -96,7 +98,7 @@ public final class JsonReport {
   }
 
   private static JsonObject percentOfBest(List<Answer> answers) {
-    Map<String, Double> lags = new TreeMap<>(); // the mean logarithm of the lead over each engine
+    Map<String, Double> lags = new TreeMap<>(); // mean log of the winner's lead over each engine
     for (Answer answer : answers) {
       for (String engine : answer.ranking()) {
         lags.merge(engine, Math.log(answer.leadOver(engine).value()) / answers.size(), Double::sum);

@@ -12,7 +12,10 @@ import java.util.stream.Collectors;
  */
 final class Labels {
 
-  /** A title is looked up whole, and then in parts, each with the separator in front of it. */
+  /**
+   * Splits a title into parts that each start with their separator. A title is looked up as a whole
+   * first, and otherwise part by part.
+   */
   private static final Pattern PARTS = Pattern.compile("(?=[,:] )");
 
   private static final Map<String, String> LABELS =

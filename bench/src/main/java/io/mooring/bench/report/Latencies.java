@@ -10,10 +10,13 @@ import java.util.stream.LongStream;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramIterationValue;
 
-/** A histogram of the latencies of each target, over all rounds. */
+/** A latency histogram for each target, over all rounds. */
 public final class Latencies {
 
-  /** The upper bounds of the buckets: 1, 2, 5, 10, 20 and so on, beyond the longest latency. */
+  /**
+   * The upper bounds of the buckets: 1, 2, 5, 10, 20 and so on, to beyond the longest recorded
+   * latency.
+   */
   private static final long[] BOUNDS_US =
       LongStream.iterate(1, decade -> decade <= 100_000_000, decade -> 10 * decade)
           .flatMap(decade -> LongStream.of(decade, 2 * decade, 5 * decade))
@@ -23,7 +26,7 @@ public final class Latencies {
   final Map<String, long[]> counts = new LinkedHashMap<>();
 
   /**
-   * Creates a histogram without samples.
+   * Creates an empty histogram.
    *
    * @param subject what is timed, such as {@code Requests at the fixed rate}
    */
@@ -52,19 +55,19 @@ public final class Latencies {
     return counts.isEmpty();
   }
 
-  /** Returns the number of samples of each target. */
+  /** Returns the sample count of each target. */
   Metric samples() {
     Metric samples = new Metric("Latency samples", "all rounds", Unit.COUNT, true);
     counts.forEach((target, buckets) -> samples.add(target, (double) LongStream.of(buckets).sum()));
     return samples;
   }
 
-  /** Returns the upper bounds of the {@link #buckets}, which belong to them. */
+  /** Returns the inclusive upper bounds of the {@link #buckets}. */
   List<Long> boundsUs() {
     return occupied().mapToObj(bucket -> BOUNDS_US[bucket]).toList();
   }
 
-  /** Returns the counts, from the first bucket that has a sample to the last. */
+  /** Returns the counts, from the first non-empty bucket to the last. */
   List<Metric> buckets() {
     List<Metric> all = new ArrayList<>();
     for (int bucket : occupied().toArray()) {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The report as Markdown, for documentation that is kept with the sources. */
+/** Renders the report as Markdown, for documentation that is kept with the sources. */
 public final class MarkdownReport {
 
   private final StringBuilder out = new StringBuilder();

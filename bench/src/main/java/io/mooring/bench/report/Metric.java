@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One measured quantity of all targets, with a value for each round. */
+/** One measured quantity, with a value for each target and round. */
 public final class Metric {
 
   final String title;
@@ -24,9 +24,9 @@ public final class Metric {
   boolean attempted;
 
   /**
-   * Creates a metric without values.
+   * Creates an empty metric.
    *
-   * @param explanation one sentence for the reader, without a full stop
+   * @param explanation one sentence for the reader, without a final period
    */
   public Metric(String title, String explanation, Unit unit, boolean moreIsBetter) {
     this.title = title;
@@ -35,32 +35,32 @@ public final class Metric {
     this.moreIsBetter = moreIsBetter;
   }
 
-  /** Creates a number a second, of which more is better. */
+  /** Creates a rate per second, where higher is better. */
   public static Metric rate(String title, String explanation) {
     return new Metric(title, explanation, Unit.PER_SECOND, true);
   }
 
-  /** Creates a time in microseconds, of which less is better. */
+  /** Creates a duration in microseconds, where lower is better. */
   public static Metric time(String title, String explanation) {
     return new Metric(title, explanation, Unit.MICROSECONDS, false);
   }
 
-  /** Creates a size, of which less is better. */
+  /** Creates a size in bytes, where lower is better. */
   public static Metric bytes(String title, String explanation) {
     return new Metric(title, explanation, Unit.BYTES, false);
   }
 
-  /** Creates a share in hundredths, of which more is better. */
+  /** Creates a percentage, where higher is better. */
   public static Metric percent(String title, String explanation) {
     return new Metric(title, explanation, Unit.PERCENT, true);
   }
 
-  /** Creates a plain number, of which less is better. */
+  /** Creates a count, where lower is better. */
   public static Metric count(String title, String explanation) {
     return new Metric(title, explanation, Unit.COUNT, false);
   }
 
-  /** Adds the value of one more round. NaN stands for one that cannot be measured here. */
+  /** Adds the value of one round. NaN means that it cannot be measured on this system. */
   public Metric add(String target, double value) {
     attempted = true;
     if (!Double.isNaN(value)) {
@@ -69,44 +69,49 @@ public final class Metric {
     return this;
   }
 
-  /** Forgets all rounds so far. */
+  /** Discards all rounds so far. */
   public void clear() {
     rounds.clear();
     notes.clear();
     attempted = false;
   }
 
-  /** Says what the value of a round refers to, such as the name of a thread. */
+  /** Annotates a round's value, for example with the name of a thread. */
   public Metric note(String target, String note) {
     notes.computeIfAbsent(target, name -> new ArrayList<>()).add(note);
     return this;
   }
 
-  /** Returns the note that most rounds of a target have; empty if there is none. */
+  /** Returns a target's most frequent note; empty if there is none. */
   String note(String target) {
     List<String> all = notes.getOrDefault(target, List.of());
     return all.stream().max(Comparator.comparing(it -> Collections.frequency(all, it))).orElse("");
   }
 
-  /** Makes it the figure by which the {@link Verdict} answers a need. */
+  /** Makes this the metric by which the {@link Verdict} ranks the engines for a criterion. */
   public Metric answering(Need answered) {
     need = answered;
     return this;
   }
 
-  /** Sets the rate that the user's clients send; 0 if it is unknown. */
+  /** Sets the request rate of the user's clients; 0 if it is unknown. */
   public Metric demanded(double perSecond) {
     demand = perSecond;
     return this;
   }
 
-  /** Marks a quantity that explains the others, and by itself makes no target better. */
+  /**
+   * Marks the metric as informational: it explains other metrics, but does not rank the targets.
+   */
   public Metric unranked() {
     ranked = false;
     return this;
   }
 
-  /** Returns a copy that notes the ratio of each target's median to that of a baseline. */
+  /**
+   * Returns a copy in which each target is annotated with the ratio of its median to the
+   * baseline's.
+   */
   public Metric comparedWith(String baseline) {
     Metric copy = withTitle(title);
     copy.attempted = attempted;
@@ -135,7 +140,9 @@ public final class Metric {
     return Labels.of(title);
   }
 
-  /** Returns the names of the targets that have values, in the order of their first. */
+  /**
+   * Returns the names of the targets that have values, in the order in which they were first added.
+   */
   public List<String> targets() {
     return List.copyOf(rounds.keySet());
   }
@@ -160,16 +167,16 @@ public final class Metric {
   }
 
   /**
-   * Returns the median as reports print it. Every ratio divides these, so that a reader can
-   * reproduce it. The target must have values.
+   * Returns the median, rounded as reports print it. All ratios are computed from these figures, so
+   * that a reader can reproduce them. The target must have values.
    */
   public double figure(String target) {
     return unit.round(median(target));
   }
 
   /**
-   * Adds one value for each target of a divisor, unless the divisor is 0 or the dividend is
-   * missing: the quotient of their figures, multiplied by a factor.
+   * Adds {@code factor * dividend / divisor} for each target, computed from the rounded medians.
+   * Skips targets whose divisor is 0 or whose dividend is missing.
    */
   public Metric addQuotients(double factor, Metric dividend, Metric divisor) {
     for (String target : divisor.targets()) {
@@ -194,7 +201,7 @@ public final class Metric {
     return targets().stream().sorted(moreIsBetter ? rising.reversed() : rising).toList();
   }
 
-  /** Returns the median of a target as text with its unit and note; a dash if it has none. */
+  /** Formats a target's median with its unit and note, or returns a dash if it has no values. */
   public String text(String target) {
     String note = note(target).isEmpty() ? "" : " (" + note(target) + ")";
     return values(target).isEmpty() ? "–" : unit.format(median(target)) + note;

@@ -10,7 +10,7 @@ public final class MetricTable {
 
   private final Map<String, Metric> byTitle = new LinkedHashMap<>();
 
-  /** Returns the metric that has this one's title, and adds this one if there is none. */
+  /** Returns the existing metric with the same title, or adds and returns this one. */
   public Metric of(Metric metric) {
     return Objects.requireNonNullElse(byTitle.putIfAbsent(metric.title, metric), metric);
   }

@@ -1,6 +1,6 @@
 package io.mooring.bench.report;
 
-/** What a user may need of an engine. The {@link Verdict} answers each need by itself. */
+/** A criterion for choosing an engine. The {@link Verdict} evaluates each one separately. */
 public enum Need {
   SPEED("Highest throughput", "higher throughput", 1.05),
   LATENCY("Lowest latency", "lower latency", 1.25),
@@ -11,8 +11,8 @@ public enum Need {
   final String wish;
 
   /**
-   * The ratio by which two processes of one engine may differ for a whole run, through their
-   * compilers, the sizing of their heaps or the state of their files. Rounds cannot show this.
+   * The ratio by which two processes of the same engine may differ for a whole run, because of JIT
+   * compilation, heap sizing or file layout. More rounds cannot reveal this.
    */
   final double margin;
 
@@ -22,7 +22,9 @@ public enum Need {
     this.margin = margin;
   }
 
-  /** A size hardly varies from round to round, so one reading suffices. */
+  /**
+   * Whether this criterion is a size. Sizes hardly vary between rounds, so one reading is enough.
+   */
   boolean isSize() {
     return this == MEMORY || this == DISK;
   }

@@ -9,17 +9,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The ratio of two medians, with its confidence interval.
  *
- * <p>The interval is Student's t at 95% for the logarithms of the per-round ratios, in which
- * anything that slows the machine for a whole round cancels out. It is widened by the margin of a
- * {@link Need}, and always extends at least that margin to both sides of the value. Only two of the
- * four needs are noisy, so all intervals hold in nine runs of ten.
+ * <p>The 95% interval comes from Student's t on the logarithms of the per-round ratios, which
+ * cancels out anything that slows the machine for a whole round. It is widened by the {@link
+ * Need}'s margin, and always extends at least that margin to both sides of the value. Only two of
+ * the four criteria are noisy, so all four intervals hold in nine runs out of ten.
  */
 public record Ratio(double value, double low, double high) {
 
-  /** The quantiles of t for two to six rounds. */
+  /** The two-sided 95% critical values of Student's t, for two to six rounds. */
   private static final double[] FEW_ROUNDS = {12.71, 4.30, 3.18, 2.78, 2.57};
 
-  /** Returns how many times as good one target is as another. */
+  /** Returns the factor by which one target is better than another. */
   static Ratio between(Metric metric, String one, String other) {
     String dividend = metric.moreIsBetter ? one : other;
     String divisor = metric.moreIsBetter ? other : one;
@@ -30,7 +30,10 @@ public record Ratio(double value, double low, double high) {
         metric.need);
   }
 
-  /** Compares two series that no report prints. Each has at least one round. */
+  /**
+   * Compares two series by their unrounded medians, for values that no report prints. Each series
+   * must have at least one round.
+   */
   public static Ratio of(List<Double> dividends, List<Double> divisors, @Nullable Need need) {
     double value = quotient(Metric.median(dividends), Metric.median(divisors));
     return withInterval(value, dividends, divisors, need);
@@ -62,19 +65,22 @@ public record Ratio(double value, double low, double high) {
         Math.max(value * margin, Math.exp(mean + width)));
   }
 
-  /** A round in which nothing succeeded counts as very slow, and not as infinitely slow. */
+  /** Treats a round in which nothing succeeded as very slow, rather than infinitely slow. */
   private static double log(double value) {
     return Math.log(value > 0 ? value : 1);
   }
 
-  /** Beyond the table, the Cornish-Fisher expansion is right to two decimals. */
+  /**
+   * Returns the critical value of t. Beyond the table, the Cornish-Fisher expansion is accurate to
+   * two decimals.
+   */
   private static double quantile(int degrees) {
     return degrees <= FEW_ROUNDS.length
         ? FEW_ROUNDS[degrees - 1]
         : 1.96 + (2.372 + (2.823 + 2.556 / degrees) / degrees) / degrees;
   }
 
-  /** Whether the whole interval is above 1. */
+  /** Whether the lead is significant, meaning that the whole interval is above 1. */
   public boolean isShown() {
     return low > 1;
   }
@@ -84,7 +90,7 @@ public record Ratio(double value, double low, double high) {
   }
 
   String interval() {
-    String above = isShown() && low < 1.005 ? ">" : ""; // a rounded 1.00 would deny the winner
+    String above = isShown() && low < 1.005 ? ">" : ""; // a rounded 1.00 would look insignificant
     return low == 0 && Double.isInfinite(high)
         ? "unknown"
         : above + number(low) + " to " + number(high);

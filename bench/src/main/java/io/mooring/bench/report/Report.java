@@ -11,19 +11,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that one benchmark has found.
+ * All results of one benchmark run.
  *
- * @param finished when it ended, as {@code 2026-12-18 18:30 UTC}
- * @param complete false if it was interrupted, or has lost all its targets
- * @param command the command line that repeats it, without its secrets
- * @param commit of the program that has measured, and of the members that it has started
- * @param machine where it ran
- * @param ceilingPerSecond what the load generator reaches against a server that does nothing
- * @param targets what was measured
- * @param sections one for each workload; empty if there are growth curves
- * @param growth one for each workload if an option had several values, else empty
- * @param verdict null unless engines were compared, and for growth curves
- * @param warnings what makes all results less certain
+ * @param finished when the run ended, as in {@code 2026-12-18 18:30 UTC}
+ * @param complete false if the run was interrupted, or all of its targets failed
+ * @param command the command line that reproduces the run, with secrets removed
+ * @param commit the commit of the benchmark and of the members that it started
+ * @param machine the machine that it ran on
+ * @param ceilingPerSecond the load generator's throughput against a no-op server
+ * @param targets the targets that were measured
+ * @param sections one per workload; empty if there are growth curves
+ * @param growth one per workload if an option had several values, otherwise empty
+ * @param verdict null if no engines were compared, or if there are growth curves
+ * @param warnings the warnings that apply to the whole run
  */
 public record Report(
     String finished,
@@ -39,25 +39,25 @@ public record Report(
     List<String> warnings) {
 
   /**
-   * A target as the reader may want to start it.
+   * What a reader needs to know to start the same target.
    *
    * @param name its short name
    * @param version the version that it reports, such as {@code Mooring 0.1.0} or {@code 3.7.1}
-   * @param command how it was started, or its addresses
+   * @param command the command that started it, or an external server's addresses
    */
   public record TargetFacts(String name, String version, String command) {}
 
-  /** Whether any load has figures. */
+  /** Whether any workload has results. */
   public boolean hasResults() {
     return !sections.isEmpty() || !growth.isEmpty();
   }
 
   /**
-   * Writes the page with its JSON beside it.
+   * Writes the HTML report, and a JSON file next to it.
    *
-   * @param chosen the file of the page; null for one that is named after the time
-   * @param markdown a further file for the page as Markdown, or null
-   * @return the file of the page
+   * @param chosen the HTML file; null for a name with a timestamp
+   * @param markdown an additional Markdown file, or null
+   * @return the HTML file
    */
   public Path write(@Nullable Path chosen, @Nullable Path markdown) throws IOException {
     String stamp = finished.replaceAll("[^0-9]", "");
@@ -71,12 +71,12 @@ public record Report(
     return page;
   }
 
-  /** Writes a file whole or not at all. */
+  /** Writes a file, and deletes it if the write fails so that no partial file remains. */
   private static void write(Path file, String text) throws IOException {
     try {
       Files.writeString(file, text);
     } catch (IOException e) {
-      // For example on a full disk. A device such as /dev/full stays.
+      // For example, the disk is full. Never delete a device such as /dev/full.
       if (Files.isRegularFile(file)) {
         Files.delete(file);
       }
@@ -84,7 +84,9 @@ public record Report(
     }
   }
 
-  /** Returns the warnings of the run and of all its loads, which every form shows first. */
+  /**
+   * Returns the warnings of the run and of all its workloads. Every report format shows them first.
+   */
   List<String> allWarnings() {
     List<String> all = new ArrayList<>(warnings);
     for (Section section : sections) {
@@ -95,7 +97,7 @@ public record Report(
     return all.stream().distinct().toList();
   }
 
-  /** Returns a row of targets, and below it a row for each metric that has values. */
+  /** Returns a table with a header row of targets, and a row for each metric that has values. */
   List<List<String>> table(
       String title, List<Metric> metrics, BiFunction<Metric, String, String> cell) {
     List<String> names = targetsIn(metrics);

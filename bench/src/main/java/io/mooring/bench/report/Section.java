@@ -12,13 +12,13 @@ import java.util.stream.Stream;
 /**
  * The results of one workload.
  *
- * @param name the workload as on the command line
+ * @param name the workload as given on the command line
  * @param description what the clients did, in a sentence or two
- * @param metrics the quantities shown as bars; the first one decides which target is best
- * @param details further quantities, for a table
- * @param latencies the samples from which its percentiles were taken
- * @param curves what changes over time
- * @param warnings what makes these results less certain
+ * @param metrics the metrics shown as bars; the first decides which target is best
+ * @param details additional metrics, shown in a table
+ * @param latencies the samples from which the percentiles were computed
+ * @param curves the time series
+ * @param warnings the warnings that apply to these results
  */
 public record Section(
     String name,
@@ -30,11 +30,11 @@ public record Section(
     List<String> warnings) {
 
   /**
-   * Quantities over time.
+   * The time series of a workload.
    *
-   * @param warmUp completed requests a second by target
-   * @param timelines quantities whose values are no rounds, but the steps of the first round
-   * @param stepMs time between two points
+   * @param warmUp completed requests per second, by target
+   * @param timelines metrics with one value per step of the first round, instead of one per round
+   * @param stepMs the interval between points
    */
   public record Curves(Map<String, List<Double>> warmUp, List<Metric> timelines, long stepMs) {}
 
@@ -56,23 +56,23 @@ public record Section(
     return new Section(name, description, metrics, details, latencies, curves, warnings);
   }
 
-  /** Returns a section with further warnings. */
+  /** Returns a copy with additional warnings. */
   public Section withWarnings(Collection<String> more) {
     List<String> all = Stream.concat(warnings.stream(), more.stream()).distinct().toList();
     return new Section(name, description, metrics, details, latencies, curves, all);
   }
 
-  /** Forgets all rounds so far. */
+  /** Discards all rounds so far. */
   public void clear() {
     Stream.concat(metrics.stream(), details.stream()).forEach(Metric::clear);
     latencies.counts.clear();
   }
 
   /**
-   * Returns a copy that further rounds do not change. It leaves out the metrics that have no
-   * values, and names in a warning those that cannot be measured here.
+   * Returns a copy that later rounds do not modify. It omits metrics without values, and adds a
+   * warning that lists those that cannot be measured on this system.
    *
-   * @param conceal removes from a warning what the report must not show
+   * @param conceal redacts from a warning anything that the report must not show
    */
   public Section snapshot(UnaryOperator<String> conceal) {
     List<String> allWarnings = new ArrayList<>(warnings.stream().map(conceal).toList());
@@ -99,7 +99,9 @@ public record Section(
         .toList();
   }
 
-  /** Puts the first metric into a sentence. Only the {@link Verdict} gives advice. */
+  /**
+   * Summarizes the first metric in one sentence. Recommendations are left to the {@link Verdict}.
+   */
   String headline() {
     if (metrics.isEmpty()) {
       return "No target could be measured.";

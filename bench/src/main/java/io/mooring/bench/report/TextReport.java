@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The report for a terminal: the warnings, the verdict and the rows that it rests on, or else the
- * main figures.
+ * Renders the report for a terminal: the warnings, and then either the verdict with its supporting
+ * metrics or the main metrics.
  */
 public final class TextReport {
 
@@ -52,7 +52,10 @@ public final class TextReport {
     table(report.table("%-34.34s".formatted(title), metrics, Metric::text), "");
   }
 
-  /** Aligns the columns behind the first as a flag of {@link String#format} says. */
+  /**
+   * Appends a table. {@code alignment} is the {@link String#format} flag for all columns but the
+   * first.
+   */
   private void table(List<List<String>> rows, String alignment) {
     List<String> lines = new ArrayList<>();
     for (List<String> row : rows) {

@@ -2,29 +2,32 @@ package io.mooring.bench.report;
 
 import io.mooring.bench.support.Text;
 
-/** The unit of a metric, and how its values are written for people. */
+/** The unit of a metric, which determines how its values are formatted. */
 public enum Unit {
-  /** Requests, events or other things a second. */
+  /** A rate, such as requests or events per second. */
   PER_SECOND,
   /** Time, in microseconds. */
   MICROSECONDS,
   /** Memory or disk space, in bytes. */
   BYTES,
-  /** A share, in hundredths. */
+  /** A percentage. */
   PERCENT,
   /** A plain number. */
   COUNT;
 
-  /** The multiple of a unit in which a value is printed. */
+  /** The factor and suffix with which a value is printed. */
   private record Scale(double factor, String suffix) {}
 
-  /** Writes a value with its unit, with about three digits: {@code 1.25 ms}, {@code 61,200/s}. */
+  /**
+   * Formats a value with its unit and about three significant digits: {@code 1.25 ms}, {@code
+   * 61,200/s}.
+   */
   public String format(double value) {
     Scale scale = scale(value);
     return number(value / scale.factor) + scale.suffix;
   }
 
-  /** Returns the value that a reader of {@link #format} sees. */
+  /** Rounds a value exactly as {@link #format} does. */
   double round(double value) {
     double factor = scale(value).factor;
     return Double.parseDouble(number(value / factor).replace(",", "")) * factor;

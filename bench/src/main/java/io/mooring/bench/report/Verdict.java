@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Which engine wins at what, by how much, how sure that is, and what follows from it. */
+/**
+ * The best engine for each criterion, the size and reliability of its lead, and the resulting
+ * recommendation.
+ */
 public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
 
   static final String METHOD =
@@ -14,10 +17,11 @@ public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
           + " its 95% confidence interval.";
 
   /**
-   * Compares the candidates. Returns null if no need has a figure for all that are left.
+   * Compares the candidates. Returns null if there are fewer than two, if all have failed, or if no
+   * criterion was measured for all that remain.
    *
-   * @param lost the names of targets that have failed
-   * @param heapMib what the engine {@code memory} needs for the data
+   * @param lost the names of the targets that have failed
+   * @param heapMib the heap that the {@code memory} engine needs for the data
    */
   public static @Nullable Verdict of(
       List<Section> sections,
@@ -40,12 +44,12 @@ public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
     return new Verdict(answers, doubts, advice);
   }
 
-  /** Whether a doubt makes any answer unreliable. */
+  /** Whether this problem makes any result unreliable. */
   public boolean isAffectedBy(Doubt doubt) {
     return doubts.against(answers).contains(doubt);
   }
 
-  /** Names the winners, or says why the run is bad. */
+  /** Names the winners, or explains why there are none. */
   String headline() {
     List<String> winners =
         answers.stream()
@@ -61,7 +65,7 @@ public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
         : String.join(" ", winners);
   }
 
-  /** Returns the answers as rows below a heading; nothing if only one engine is left. */
+  /** Returns the results as a table with a header row; empty if only one engine remains. */
   List<List<String>> table() {
     if (answers.get(0).ranking().size() == 1) {
       return List.of();

@@ -4,12 +4,12 @@ import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;
 
-/** Formats text for reports, alike on every machine. */
+/** Formats text for reports, independently of the default locale. */
 public final class Text {
 
   private Text() {}
 
-  @SuppressWarnings("AnnotateFormatMethod") // the annotation is no dependency of this module
+  @SuppressWarnings("AnnotateFormatMethod") // this module doesn't depend on the annotation
   public static String format(String format, Object... values) {
     return String.format(Locale.ROOT, format, values);
   }

@@ -11,10 +11,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
 
-/** Waits for servers. Whatever goes wrong is an {@link IOException}. Not on an event loop. */
+/**
+ * Helpers for waiting on servers, which report every failure as an {@link IOException}. The
+ * blocking ones must not be called on an event loop.
+ */
 public final class Waits {
 
-  /** A question to a server. */
+  /** A condition that is checked by querying a server. */
   @FunctionalInterface
   public interface Condition {
     boolean holds() throws IOException;
@@ -22,7 +25,9 @@ public final class Waits {
 
   private Waits() {}
 
-  /** Returns a result, or throws with the message of its failure. */
+  /**
+   * Waits for a future's result. If the future fails, the exception has the message of its cause.
+   */
   public static <T> T await(Future<T> future, double seconds) throws IOException {
     try {
       return future.get((long) (seconds * 1e9), TimeUnit.NANOSECONDS);
@@ -39,7 +44,7 @@ public final class Waits {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
   }
 
-  /** Polls a condition; the failure says what is wrong if it does not hold in time. */
+  /** Polls until a condition holds. On timeout, throws with {@code failure} in the message. */
   public static void until(Condition condition, double pollMs, long seconds, String failure)
       throws IOException {
     long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
@@ -51,7 +56,7 @@ public final class Waits {
     }
   }
 
-  /** Returns a condition for further jobs, which holds for some seconds from now. */
+  /** Returns a predicate that ignores its argument and is true for {@code seconds} from now. */
   public static IntPredicate during(double seconds) {
     long endNs = System.nanoTime() + (long) (seconds * 1e9);
     return job -> System.nanoTime() - endNs < 0;

@@ -1,4 +1,9 @@
-/** Waiting and formatting, for all parts of the benchmark. This package is internal. */
+/**
+ * Helpers for waiting ({@link Waits}) and formatting ({@link Text}), shared by all benchmark
+ * packages.
+ *
+ * <p>Internal: not a supported API.
+ */
 @NullMarked
 package io.mooring.bench.support;
 

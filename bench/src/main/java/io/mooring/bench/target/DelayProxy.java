@@ -22,7 +22,7 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 
 /** A TCP proxy on loopback that delays all data by a fixed time in each direction. */
-@SuppressWarnings("FutureReturnValueIgnored") // timers and writes, which nobody awaits
+@SuppressWarnings("FutureReturnValueIgnored") // fire-and-forget timers and writes
 final class DelayProxy implements AutoCloseable {
 
   private static final boolean EPOLL = Epoll.isAvailable();
@@ -84,7 +84,10 @@ final class DelayProxy implements AutoCloseable {
     loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
   }
 
-  /** Passes one direction on. Timers with the same delay fire in order. */
+  /**
+   * Relays one direction of a connection. Data stays in order, because timers with the same delay
+   * fire in order.
+   */
   private final class Relay extends ChannelInboundHandlerAdapter {
     private final Channel other;
 

@@ -11,27 +11,27 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the members of a target take on the disk, all together. NaN where the size of a mapped file
- * says nothing of its content.
+ * The total disk usage of a target's members. All values are NaN on systems where a mapped file's
+ * size does not reflect its contents.
  *
  * @param totalBytes all files
- * @param engineBytes the files of the storage engine, which grow with the store
- * @param logBytes the Raft log, which is the same for all engines and is cut from time to time
+ * @param engineBytes the storage engine's files, which grow with the store
+ * @param logBytes the Raft log, which is the same for all engines and is truncated periodically
  */
 public record DiskUse(double totalBytes, double engineBytes, double logBytes) {
 
   private static final int SECTOR_BYTES = 512;
   private static final int WRITTEN_SECTORS = 6;
 
-  // The names in the folder of a member: Mooring's, and etcd's.
+  // File name patterns in a member directory, each matching Mooring's name and etcd's.
   private static final String ENGINE = "engine-[0-9]+|snap";
   private static final String LOG = "log|wal";
 
   /**
    * Measures the files.
    *
-   * @param all the directory that has all files of the target
-   * @param dataDirectories those of its members
+   * @param all the directory that contains all of the target's files
+   * @param dataDirectories the data directories of its members
    */
   static DiskUse of(Path all, List<Path> dataDirectories) throws IOException {
     if (OperatingSystem.EXTENDS_MAPPED_FILES) {
@@ -44,8 +44,9 @@ public record DiskUse(double totalBytes, double engineBytes, double logBytes) {
   }
 
   /**
-   * Counts the log among the engine's files, for an engine that writes its store only now and then.
-   * Such an engine soon has two checkpoints and the log between them, each as large as the data.
+   * Counts the Raft log as part of the engine's files, for an engine that writes only periodic
+   * checkpoints. Such an engine soon keeps two checkpoints and the log between them, each as large
+   * as the data.
    */
   DiskUse withLogAsStore(long dataBytes) {
     double storeBytes = Math.max(engineBytes + logBytes, 3.0 * dataBytes);
@@ -53,9 +54,9 @@ public record DiskUse(double totalBytes, double engineBytes, double logBytes) {
   }
 
   /**
-   * Returns all bytes that the disk under a directory has written, also for other programs; NaN if
-   * it is unknown. The count of a process in {@code /proc/PID/io} is far too high: when a file is
-   * cached in large pieces, a log record of 300 bytes that is synced counts as a megabyte.
+   * Returns the total bytes written to the device that holds a directory, by all processes; NaN if
+   * unknown. The per-process count in {@code /proc/PID/io} is far too high: when the page cache
+   * holds a file in large chunks, syncing a 300-byte log record counts as a megabyte.
    */
   public static double writtenBytes(Path directory) {
     if (!ProcFs.AVAILABLE) {
@@ -84,13 +85,13 @@ public record DiskUse(double totalBytes, double engineBytes, double logBytes) {
     return found;
   }
 
-  /** Files with holes take less than their size, which Java cannot tell, but {@code du} can. */
+  /** Uses {@code du}, because Java cannot report the space that a sparse file really occupies. */
   private static long allocatedBytes(List<Path> directories) throws IOException {
     long bytes = 0;
     for (Path directory : directories) {
       Process du =
           new ProcessBuilder("du", "-sk", directory.toString())
-              .redirectError(ProcessBuilder.Redirect.DISCARD) // files vanish while it runs
+              .redirectError(ProcessBuilder.Redirect.DISCARD) // files may be deleted while du runs
               .start();
       String line = new String(du.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
       int tab = line.indexOf('\t');

@@ -15,9 +15,10 @@ public final class LiveHeap {
   private LiveHeap() {}
 
   /**
-   * Returns the bytes of all objects that are left after a full collection.
+   * Returns the total size of the objects that survive a full GC.
    *
-   * @param warnings gets the cause if there is no {@code jcmd}, as in a JRE; the result is then NaN
+   * @param warnings receives the cause if {@code jcmd} fails or is missing, as in a JRE; the result
+   *     is then NaN
    */
   public static double bytes(long pid, Set<String> warnings) {
     Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");

@@ -24,8 +24,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Members of one cluster, or a single member, each in a process of its own. Mooring and etcd take
- * the same flags. Both sync every write to the disk before they answer it.
+ * A cluster or a single member, with one child process per member. Mooring and etcd accept the same
+ * flags, and both fsync every write before responding.
  */
 public final class LocalServers implements Target {
 
@@ -33,7 +33,7 @@ public final class LocalServers implements Target {
   private static final int UDP_ATTEMPTS = 20;
   private static final int PORT_RETRIES = 8;
 
-  /** As Mooring says it, and as the system does. */
+  /** Matches both Mooring's message and the operating system's. */
   private static final Pattern PORT_TAKEN =
       Pattern.compile("(?i)cannot listen|address already in use");
 
@@ -41,7 +41,7 @@ public final class LocalServers implements Target {
   private final List<String> program;
   private final Path directory;
   private final List<Member> members = new ArrayList<>();
-  private final Map<Integer, Process> processes = new ConcurrentSkipListMap<>(); // by member
+  private final Map<Integer, Process> processes = new ConcurrentSkipListMap<>(); // by member index
   private final List<LocalServers> variants = new ArrayList<>();
   private @Nullable Production production;
   private @Nullable DelayProxy proxy;
@@ -53,11 +53,11 @@ public final class LocalServers implements Target {
   private record Member(List<String> command, Endpoint client, Path data, Path log) {}
 
   /**
-   * Creates servers that do not run yet.
+   * Creates the servers without starting them.
    *
    * @param name the target's name in the report
-   * @param program the program and its first arguments
-   * @param directory a new directory for the data, which is created, and deleted in the end
+   * @param program the executable and its leading arguments
+   * @param directory a new directory for the data, which is created at startup and deleted on close
    */
   public LocalServers(String name, List<String> program, Path directory) {
     this.name = name;
@@ -65,18 +65,21 @@ public final class LocalServers implements Target {
     this.directory = directory;
   }
 
-  /** Gives the members certificates and their flags. Before the start. */
+  /** Creates certificates and enables TLS for the members. Must be called before they start. */
   public synchronized void secure(UnaryOperator<Path> issuer) throws IOException {
     checkOpen();
     production = new Production(issuer.apply(directory.resolve("certs")));
   }
 
-  /** Delays the traffic between members by this time in each direction. Before the start. */
+  /**
+   * Delays traffic between members by this time in each direction. Must be called before they
+   * start.
+   */
   public synchronized void delayPeers(long nanoseconds) {
     peerDelayNs = nanoseconds;
   }
 
-  /** Returns null unless the members are {@linkplain #secure secured}. */
+  /** Returns the security settings, or null unless {@link #secure} was called. */
   public @Nullable Production production() {
     return production;
   }
@@ -84,13 +87,13 @@ public final class LocalServers implements Target {
   /**
    * Starts members on free ports.
    *
-   * @throws IOException when the program cannot be started
+   * @throws IOException if a process cannot be started
    */
   public synchronized void start(int count) throws IOException {
     start(Collections.nCopies(count, List.of()));
   }
 
-  /** Starts members on free ports, each with its further flags. */
+  /** Starts members on free ports, each with its own additional flags. */
   public synchronized void start(List<List<String>> flagsByMember) throws IOException {
     flags = flagsByMember;
     int count = flagsByMember.size();
@@ -121,10 +124,10 @@ public final class LocalServers implements Target {
   }
 
   /**
-   * Starts members again if one has ended because its port was taken, and returns whether it did. A
-   * port is free for any connection of this machine until its member listens.
+   * Restarts members if one exited because its port was taken, and returns whether it did. Until a
+   * member listens on its port, any connection on this machine can take it.
    *
-   * @param isEmpty whether the cluster has no data yet, so that it can move to other ports
+   * @param isEmpty whether the cluster has no data yet, and so can move to other ports
    */
   public synchronized boolean retryTakenPort(boolean isEmpty) throws IOException {
     if (!PORT_TAKEN.matcher(String.valueOf(failure())).find() || ++portRetries > PORT_RETRIES) {
@@ -144,16 +147,18 @@ public final class LocalServers implements Target {
     return true;
   }
 
-  /** The name of a target may have the settings of its engine, which no member's name can. */
+  /**
+   * Strips any engine settings from the target's name, because a member name cannot contain them.
+   */
   private String memberName(int index) {
     return name.replaceFirst(":.*", "") + (index + 1);
   }
 
   /**
-   * Returns another cluster of the same program, which does not run yet. It is closed with these
-   * servers at the latest.
+   * Returns another cluster with the same command, without starting it. Closing these servers
+   * closes it too.
    *
-   * @param suffix for its name and its directory
+   * @param suffix used in its name and as its directory
    */
   public synchronized LocalServers variant(String suffix) throws IOException {
     checkOpen();
@@ -164,12 +169,12 @@ public final class LocalServers implements Target {
     return variant;
   }
 
-  /** Returns the place of a file that is deleted with the members' data. */
+  /** Returns the path for a file that is deleted along with the members' data. */
   public Path file(String fileName) {
     return directory.resolve(fileName);
   }
 
-  /** Returns an address on the loopback whose port is free for both TCP and UDP. */
+  /** Returns a loopback address whose port is free for both TCP and UDP. */
   public static InetSocketAddress freeDnsAddress() throws IOException {
     for (int attempt = 1; ; attempt++) {
       InetSocketAddress address =
@@ -185,7 +190,7 @@ public final class LocalServers implements Target {
     }
   }
 
-  /** Nothing is started any more once the program ends, since nobody would stop it. */
+  /** Prevents starting a process after {@link #close}, because nothing would stop it. */
   private void checkOpen() throws IOException {
     if (closed) {
       throw new IOException(name + " was stopped");
@@ -238,7 +243,7 @@ public final class LocalServers implements Target {
     }
   }
 
-  /** Starts one member, which must not run. */
+  /** Starts one member, which must not be running. */
   public synchronized void startMember(int index) throws IOException {
     checkOpen();
     Member member = members.get(index);
@@ -247,7 +252,8 @@ public final class LocalServers implements Target {
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(member.log.toFile()))
             .redirectInput(OperatingSystem.NULL_DEVICE);
-    // Settings for a server of the user must not change the measured ones. Plug-ins stay.
+    // Don't let the user's server settings affect the measured members. Keep only the plug-in
+    // paths.
     builder
         .environment()
         .keySet()
@@ -255,17 +261,17 @@ public final class LocalServers implements Target {
     processes.put(index, builder.start());
   }
 
-  /** Gives a member further flags from its next start on. They override earlier ones. */
+  /** Adds flags that apply from a member's next startup. They override earlier ones. */
   public synchronized void addFlags(int index, List<String> more) {
     members.get(index).command.addAll(more);
   }
 
-  /** Deletes the data of one member, which must not run. */
+  /** Deletes the data of one member, which must not be running. */
   public void deleteData(int index) {
     deleteAll(members.get(index).data);
   }
 
-  /** Ends all members, deletes their data, and starts them as a new cluster. */
+  /** Kills all members, deletes their data, and starts them as a new cluster. */
   public synchronized void startEmpty() throws IOException {
     checkOpen();
     wipe();
@@ -277,25 +283,30 @@ public final class LocalServers implements Target {
     members.forEach(member -> deleteAll(member.data));
   }
 
-  /** Starts all members, of which none may run. */
+  /** Starts all members, none of which may be running. */
   public void startAll() throws IOException {
     for (int i = 0; i < members.size(); i++) {
       startMember(i);
     }
   }
 
-  /** Ends all members at once. */
   public void killAll() {
     processes.keySet().forEach(this::kill);
   }
 
-  /** Ends all members for a load that does without them, so that their end is no failure. */
+  /**
+   * Kills all members for a workload that doesn't need them. Their exit is not reported as a {@link
+   * #failure}.
+   */
   public void dismiss() {
     killAll();
     processes.clear();
   }
 
-  /** Stops one member as a supervisor would, and waits until it is gone. */
+  /**
+   * Stops one member gracefully, as a process supervisor would, and waits for it to exit. Kills it
+   * after a timeout.
+   */
   public void stop(int index) {
     @Nullable Process process = processes.get(index);
     if (process != null) {
@@ -305,7 +316,7 @@ public final class LocalServers implements Target {
     kill(index);
   }
 
-  /** Ends one member at once, as a power cut would, and waits until it is gone. */
+  /** Kills one member with SIGKILL, and waits for it to exit. */
   public void kill(int index) {
     @Nullable Process process = processes.get(index);
     if (process != null) {
@@ -313,7 +324,7 @@ public final class LocalServers implements Target {
     }
   }
 
-  /** Returns the last lines of a member's log if it has ended by itself; null while it runs. */
+  /** Returns the last log lines of a member that has exited, or null if all are running. */
   public @Nullable String failure() {
     for (Map.Entry<Integer, Process> started : processes.entrySet()) {
       if (!started.getValue().isAlive()) {
@@ -353,7 +364,10 @@ public final class LocalServers implements Target {
     return DiskUse.of(members.get(index).data, List.of()).totalBytes();
   }
 
-  /** Measures the files of the members, each of which has so many bytes of keys and values. */
+  /**
+   * Measures the members' files. {@code dataBytes} is the size of the keys and values on each
+   * member.
+   */
   public DiskUse diskUse(long dataBytes) throws IOException {
     DiskUse files = DiskUse.of(directory, members.stream().map(member -> member.data).toList());
     boolean isOnHeap =
@@ -372,12 +386,12 @@ public final class LocalServers implements Target {
     deleteAll(directory);
   }
 
-  /** Deletes a directory with all that is in it, as far as that is possible. */
+  /** Deletes a directory recursively, on a best-effort basis. */
   public static void deleteAll(Path directory) {
     try {
       FileOps.deleteTree(directory);
     } catch (IOException e) {
-      // Nothing more can be done; the directory's name says whose it is.
+      // Nothing more can be done. The directory's name identifies it as the benchmark's.
     }
   }
 }

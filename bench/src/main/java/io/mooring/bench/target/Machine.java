@@ -12,16 +12,16 @@ import java.nio.file.Path;
 /**
  * The machine that runs the benchmark.
  *
- * @param cores processors that this program may use
- * @param processor the model's name
- * @param memoryMib all memory of the machine, or of the container
+ * @param cores the number of processors available to this process
+ * @param processor the CPU model name
+ * @param memoryMib the total memory of the machine or container
  * @param system the operating system and its version
  * @param fileSystem the type of the file system that holds the servers' data
  */
 public record Machine(
     int cores, String processor, long memoryMib, String system, String fileSystem) {
 
-  /** Reads the facts about this machine. What cannot be found out is an empty text. */
+  /** Describes this machine. A file system type that cannot be determined is an empty string. */
   public static Machine describe(Path dataDirectory) {
     return new Machine(
         Runtime.getRuntime().availableProcessors(),
@@ -31,12 +31,12 @@ public record Machine(
         fileSystem(dataDirectory));
   }
 
-  /** Returns the processor and the memory as a part of a sentence. */
+  /** Describes the CPU and memory, as a phrase for the report. */
   public String hardware() {
     return Text.format("%d cores of %s with %,d MiB of memory", cores, processor, memoryMib);
   }
 
-  /** Whether a directory only looks like one on a disk. */
+  /** Whether a directory is on a RAM-backed file system. */
   public static boolean isInMemory(Path directory) {
     return fileSystem(directory).matches("tmpfs|ramfs");
   }
@@ -63,20 +63,20 @@ public record Machine(
   }
 
   /**
-   * Processor time of the whole machine since its start, in ticks.
+   * The CPU time of the whole machine since boot, in clock ticks.
    *
-   * @param busy time in which a core worked, also for other virtual machines
-   * @param total time of all cores
+   * @param busy non-idle time, including time stolen by other virtual machines
+   * @param total the total time of all cores
    */
   public record Clock(long busy, long total) {
 
-    /** Reads the clock; it stands at 0 where there is no {@code /proc}. */
+    /** Reads {@code /proc/stat}. Both values are 0 on systems without {@code /proc}. */
     public static Clock read() {
       for (String line : ProcFs.lines("stat")) {
         if (line.startsWith("cpu ")) {
           String[] ticks = line.substring(4).strip().split(" ");
           long total = 0;
-          // The last two, time of guests, are part of the first two.
+          // Skip the last two fields (guest time), which are already included in the first two.
           for (int i = 0; i < Math.min(8, ticks.length); i++) {
             total += Long.parseLong(ticks[i]);
           }

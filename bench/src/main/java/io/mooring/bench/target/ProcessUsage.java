@@ -7,26 +7,26 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What processes have used so far, read from {@code /proc}. Without it every figure is NaN, and so
- * is all that is computed from one.
+ * The cumulative resource use of a set of processes, read from {@code /proc}. Without {@code /proc}
+ * every value is NaN, as is anything computed from one.
  *
- * @param cpuMs time on any core, in user and kernel mode
- * @param residentKib memory in RAM now, which includes mapped files that are cached
- * @param privateKib the part of it that is not a mapped file
+ * @param cpuMs user and kernel CPU time on all cores
+ * @param residentKib the current RSS, which includes cached pages of mapped files
+ * @param privateKib the anonymous RSS, which excludes mapped files
  */
 public record ProcessUsage(double cpuMs, double residentKib, double privateKib) {
 
   private static final long TICKS_PER_SECOND = 100;
 
-  /** The end of the name of a compiler thread, which Linux cuts at 15 characters. */
+  /** Suffix of a JIT compiler thread's name, which Linux truncates to 15 characters. */
   private static final String COMPILER = "CompilerThre";
 
-  /** Where every sum of figures from {@code /proc} begins. */
+  /** The initial value for sums of {@code /proc} figures: 0, or NaN without {@code /proc}. */
   static final double NO_USE = ProcFs.AVAILABLE ? 0 : Double.NaN;
 
   private static final ProcessUsage NONE = new ProcessUsage(NO_USE, NO_USE, NO_USE);
 
-  /** Reads the sum over processes. One that has ended counts as nothing. */
+  /** Returns the total for these processes. One that has exited counts as zero. */
   public static ProcessUsage of(List<Long> pids) {
     return pids.stream().map(ProcessUsage::of).reduce(NONE, ProcessUsage::plus);
   }
@@ -46,15 +46,16 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
     return NO_USE + ProcFs.list(pid + "/fd").size();
   }
 
-  /** Returns the CPU time of the compilers of those processes that are JVMs. */
+  /** Returns the total JIT compiler CPU time of those processes that are JVMs. */
   public static long compilerMs(List<Long> pids) {
     return ThreadTimes.of(pids).sum(OfThread::compilerMs);
   }
 
   /**
-   * What one thread has used. Its CPU time is either that of a compiler, or work.
+   * The resource use of one thread. All of its CPU time counts as {@code compilerMs} for a JIT
+   * compiler thread, and otherwise as {@code workMs}.
    *
-   * @param name as Linux has it, in at most 15 characters
+   * @param name the Linux thread name, of at most 15 characters
    */
   public record OfThread(long pid, String name, long compilerMs, long workMs, long wakeUps) {
     OfThread minus(OfThread other) {
@@ -63,7 +64,7 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
     }
   }
 
-  /** Reads the threads of a process, by their ids. */
+  /** Returns the resource use of a process's threads, by thread ID. */
   static Map<Long, OfThread> threads(long pid) {
     Map<Long, OfThread> all = new HashMap<>();
     for (String id : ProcFs.list(pid + "/task")) {
@@ -77,14 +78,14 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
         long wakeUps = number(status, "voluntary_ctxt_switches:");
         all.put(Long.valueOf(id), new OfThread(pid, name, compilerMs, ms - compilerMs, wakeUps));
       } catch (IOException ended) {
-        // What has ended uses nothing.
+        // The thread has exited, so it counts as zero.
       }
     }
     return all;
   }
 
   private static long cpuMs(String stat) {
-    // The name of the program, in brackets, may contain blanks.
+    // Skip the command name, which is in parentheses and may contain spaces.
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
     return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) * 1_000 / TICKS_PER_SECOND;
   }

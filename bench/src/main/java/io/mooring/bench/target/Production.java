@@ -18,13 +18,13 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The security of the production guide, in a form that Mooring and etcd both take: members show
- * certificates to each other, and clients use TLS and a password.
+ * The production guide's security settings, in a form that both Mooring and etcd accept: members
+ * use mutual TLS, and clients use TLS and a password.
  *
- * @param certificates what {@code mooring cert member} has made, which all members share
+ * @param certificates the output directory of {@code mooring cert member}, which all members share
  */
 public record Production(Path certificates) {
-  /** A sentence for a report, with a blank before it. */
+  /** A sentence for the report, with a leading space. */
   public static final String DESCRIPTION =
       " With --production: TLS, authentication as a user with a role, and Mooring's registry"
           + " preset.";
@@ -33,12 +33,12 @@ public record Production(Path certificates) {
   private static final String ROOT = "root";
   private static final String PASSWORD = UUID.randomUUID().toString();
 
-  /** Returns the flags of a member. */
+  /** Returns a member's flags for client and peer TLS and for the token lifetime. */
   public List<String> flags() {
     List<String> flags = new ArrayList<>(peerFlags());
     flags.add("--cert-file=" + certificates.resolve("server.crt"));
     flags.add("--key-file=" + certificates.resolve("server.key"));
-    flags.add("--auth-token-ttl=86400"); // a target idles while the others have their turns
+    flags.add("--auth-token-ttl=86400"); // tokens must outlast the other targets' turns
     return flags;
   }
 
@@ -51,7 +51,7 @@ public record Production(Path certificates) {
         "--peer-client-cert-auth=true");
   }
 
-  /** Returns the guide's settings for a registry, without those that name a place. */
+  /** Returns the production guide's registry settings, except those that name a location. */
   public static List<String> registryFlags() {
     return List.of(
         "--preset=registry", "--quota-backend-bytes=2GiB", "--health-check-networks=127.0.0.1/32");
@@ -65,7 +65,10 @@ public record Production(Path certificates) {
     return credentials(ROOT);
   }
 
-  /** Returns a connector for thousands of programs, which share the processors of the members. */
+  /**
+   * Returns a connector with cheap handshakes, for thousands of clients that share the members'
+   * CPUs.
+   */
   public Connector forCrowd(Connector loggedIn) throws IOException {
     return loggedIn.pinning(certificates.resolve("server.crt"));
   }
@@ -75,7 +78,10 @@ public record Production(Path certificates) {
         certificates.resolve("client-ca.crt"), null, null, name + ":" + PASSWORD);
   }
 
-  /** Logs both users in. A new cluster first gets them and their roles. */
+  /**
+   * Logs in both users. On a new cluster, first creates them and their roles and enables
+   * authentication.
+   */
   public static void logIn(Endpoint member, Connector root, Connector user) throws IOException {
     if (!root.logIn(member)) {
       enableUsers(new Auth(member, root));
@@ -108,7 +114,7 @@ public record Production(Path certificates) {
       try {
         root.call(member, "/etcdserverpb.Auth/" + method, request.build(), Empty.parser());
       } catch (IOException e) {
-        // An election may have ended an earlier attempt halfway.
+        // An election may have interrupted an earlier attempt halfway.
         if (!String.valueOf(e.getMessage()).contains("already exists")) {
           throw e;
         }

@@ -11,23 +11,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The members of a cluster to which the clients send.
+ * The members to which the clients send requests.
  *
- * <p>It matters: a follower passes writes on to the leader, and asks it before each linearizable
- * read. Real clients know all members and spread over them.
+ * <p>This affects the results, because a follower forwards writes to the leader and contacts it
+ * before each linearizable read. Real clients know all members and spread their requests across
+ * them.
  */
 public enum Recipients {
   /** All clients send to the leader. */
   LEADER,
-  /** The clients spread evenly over the members that do not lead. */
+  /** The clients are spread evenly across the followers. */
   FOLLOWERS,
-  /** The clients spread evenly over all members. */
+  /** The clients are spread evenly across all members. */
   ALL;
 
   private static final int ELECTION_SECONDS = 10;
   private static final int POLL_MS = 50;
 
-  /** Returns the addresses of the members that are meant now; an election changes them. */
+  /**
+   * Returns the addresses of the members that this choice currently selects. An election can change
+   * them.
+   */
   public List<Endpoint> among(List<Endpoint> members, Connector connector) throws IOException {
     if (this == ALL) {
       return members;
@@ -39,9 +43,9 @@ public enum Recipients {
   }
 
   /**
-   * Returns the index of the leader. During an election, waits for its end.
+   * Returns the index of the leader, waiting for any election to finish.
    *
-   * @throws IOException when none of these members leads
+   * @throws IOException if none of these members is the leader
    */
   public static int leader(List<Endpoint> members, Connector connector) throws IOException {
     long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(ELECTION_SECONDS);
@@ -65,7 +69,10 @@ public enum Recipients {
         StatusResponse.parser());
   }
 
-  /** Tells the reader of the report who gets the requests; empty for a single member. */
+  /**
+   * Returns a sentence for the report on which members receive the requests; empty for a single
+   * member.
+   */
   public String describe(int members) {
     if (members == 1) {
       return "";

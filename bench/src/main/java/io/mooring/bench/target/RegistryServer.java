@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.zip.ZipFile;
 
 /**
- * A real server of Eureka or Consul, alone and on loopback, with its own defaults otherwise. Its
+ * A real, standalone Eureka or Consul server on loopback, otherwise with its default settings. Its
  * name includes its version.
  */
 public record RegistryServer(String name, int port, Path directory, Process process)
@@ -26,7 +26,7 @@ public record RegistryServer(String name, int port, Path directory, Process proc
     return new RegistryServer(name, port, directory, process);
   }
 
-  /** Starts the jar of a Spring Boot application with Eureka's server. */
+  /** Starts the jar of a Spring Boot application that contains a Eureka server. */
   public static RegistryServer eureka(Path jar) throws IOException {
     String version;
     try (ZipFile zip = new ZipFile(jar.toFile())) {
@@ -53,7 +53,7 @@ public record RegistryServer(String name, int port, Path directory, Process proc
             "--eureka.client.service-url.defaultZone=http://localhost:" + port + "/eureka/"));
   }
 
-  /** Starts the program {@code consul} as a server that is also the agent. */
+  /** Starts the {@code consul} executable as a single server, which also acts as the agent. */
   public static RegistryServer consul(Path program) throws IOException {
     byte[] printed =
         new ProcessBuilder(program.toString(), "version").start().getInputStream().readAllBytes();
@@ -77,7 +77,7 @@ public record RegistryServer(String name, int port, Path directory, Process proc
             "-hcl=" + settings.formatted(port, freePort(), freePort())));
   }
 
-  /** Returns a port on loopback that is free just now. */
+  /** Returns a loopback port that is currently free. */
   public static int freePort() throws IOException {
     return LocalServers.freeDnsAddress().getPort();
   }

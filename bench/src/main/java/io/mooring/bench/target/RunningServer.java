@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A server or cluster that ran before the benchmark, and goes on afterwards. Its CPU time and
- * memory are not known.
+ * An external server or cluster, which the benchmark neither starts nor stops. Its CPU time and
+ * memory use are unknown.
  */
 public record RunningServer(String name, List<Endpoint> endpoints) implements Target {
 
@@ -22,6 +22,6 @@ public record RunningServer(String name, List<Endpoint> endpoints) implements Ta
 
   @Override
   public void close() {
-    // It belongs to others.
+    // The benchmark does not own this server.
   }
 }

@@ -3,26 +3,26 @@ package io.mooring.bench.target;
 import io.mooring.bench.client.Endpoint;
 import java.util.List;
 
-/** One server or cluster that is measured. */
+/** A server or cluster being measured. */
 public interface Target extends AutoCloseable {
 
   /** Returns the short name in the report, such as {@code lmdb} or {@code etcd}. */
   String name();
 
-  /** Returns the addresses for clients. */
+  /** Returns the members' client addresses. */
   List<Endpoint> endpoints();
 
-  /** Returns the processes of a target that runs here; empty for others. */
+  /** Returns the PIDs of the running members; empty for an external server. */
   List<Long> processes();
 
   default ProcessUsage usage() {
     return ProcessUsage.of(processes());
   }
 
-  /** Returns how it was started, for the report. */
+  /** Returns how the target was started, for the report. */
   String command();
 
-  /** Stops what the benchmark has started, and deletes its data. */
+  /** Stops any processes that the benchmark started, and deletes their data. */
   @Override
   void close();
 }

@@ -9,24 +9,26 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /**
- * What each thread of some processes has used.
+ * The resource use of each thread in a set of processes.
  *
- * @param threads by their ids, which are unique on the machine
+ * @param threads keyed by thread ID, which is unique on the machine
  */
 public record ThreadTimes(Map<Long, OfThread> threads) {
 
-  /** Begin the names of threads of which a larger machine has more. */
+  /** Name prefixes of the thread pools that grow with the number of cores. */
   private static final List<String> POOLS =
       List.of("vert.x-eventloo", "reader-", "cold-reader-", "handshake-", "login-", "GC Thread");
 
-  /** Reads the use since the start. */
+  /** Reads each thread's cumulative use since it started. */
   public static ThreadTimes of(List<Long> pids) {
     Map<Long, OfThread> threads = new HashMap<>();
     pids.forEach(pid -> threads.putAll(ProcessUsage.threads(pid)));
     return new ThreadTimes(threads);
   }
 
-  /** Returns the use since an earlier reading, also when threads have come and gone. */
+  /**
+   * Returns the use since an earlier reading, even if threads have started or exited in between.
+   */
   public ThreadTimes since(ThreadTimes earlier) {
     Map<Long, OfThread> used = new HashMap<>(threads);
     earlier.threads.forEach(
@@ -39,8 +41,8 @@ public record ThreadTimes(Map<Long, OfThread> threads) {
   }
 
   /**
-   * Returns the thread that will be the first to fill one of many cores: no compiler, and none of a
-   * pool.
+   * Returns the thread that would be the first to saturate a core on a large machine. JIT compilers
+   * and pools that grow with the number of cores are excluded.
    */
   public Optional<OfThread> busiest() {
     return threads.values().stream()
@@ -49,7 +51,7 @@ public record ThreadTimes(Map<Long, OfThread> threads) {
         .max(Comparator.comparingLong(OfThread::workMs));
   }
 
-  /** Returns a thread's share of the work of its process, from 0 to 1. */
+  /** Returns a thread's share of its process's CPU time, excluding JIT compilation, from 0 to 1. */
   public double share(OfThread thread) {
     return (double) thread.workMs() / sum(it -> it.pid() == thread.pid() ? it.workMs() : 0);
   }

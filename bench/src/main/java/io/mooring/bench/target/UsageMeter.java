@@ -6,7 +6,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Tells what some processes use from one reading to the next, also when threads come and go. */
+/**
+ * Measures the resource use of processes between consecutive readings, even if threads start or
+ * exit.
+ */
 public final class UsageMeter {
 
   private Map<Long, Double> cpuMs = Map.of();
@@ -14,12 +17,12 @@ public final class UsageMeter {
   private long readNs;
 
   /**
-   * The use between two readings.
+   * The resource use between two readings.
    *
-   * @param cpuMs of each process
-   * @param compilerMs the part of all processes' time that the compilers of JVMs took
-   * @param wakeUps how often a thread has gone to sleep of its own accord
-   * @param privateKib as in {@link ProcessUsage}, at the second reading
+   * @param cpuMs the CPU time of each process
+   * @param compilerMs the part of the total CPU time that JIT compilers used
+   * @param wakeUps the number of voluntary context switches
+   * @param privateKib the anonymous RSS at the second reading
    */
   public record Reading(
       double seconds, List<Double> cpuMs, double compilerMs, double wakeUps, double privateKib) {
@@ -34,7 +37,7 @@ public final class UsageMeter {
     read(pids);
   }
 
-  /** Returns the use since the last reading; of a process that is new, since its start. */
+  /** Returns the use since the previous reading or, for a new process, since it started. */
   public Reading read(List<Long> pids) {
     Map<Long, Double> cpuNowMs = new HashMap<>();
     ThreadTimes threadsNow = ThreadTimes.of(pids);

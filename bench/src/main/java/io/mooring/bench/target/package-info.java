@@ -1,6 +1,7 @@
 /**
- * What is measured: servers that the benchmark starts in processes of their own, or that run
- * already, and what Linux says about them and the machine.
+ * The servers being measured, which are either child processes of the benchmark or external
+ * servers, and the statistics that Linux reports about them and the machine. Start with {@link
+ * Target} and {@link LocalServers}.
  *
  * <p>Internal: not a supported API.
  */
