@@ -12,18 +12,18 @@ import java.nio.file.Path;
 import java.util.function.LongConsumer;
 
 /**
- * Reads LMDB's file without native code and without its map, so that no damage can crash the
- * process. Pages 0 and 1 are metas, which commits overwrite in turn:
+ * Reads LMDB's data file without native code or the memory map, so that corruption cannot crash the
+ * process. Pages 0 and 1 are meta pages, which commits overwrite alternately. Widths are in bytes.
  *
  * <pre>
- *   meta:  | header 16 | magic 4 | version 4 | address 8 | map 8 | tree of free pages | main tree
+ *   meta:  | header 16 | magic 4 | version 4 | address 8 | map 8 | free page tree | main tree
  *          | last page 8 | commit 8 |
- *   tree:  | page size 4 | flags 2 | depth 2 | branches 8 | leaves 8 | own pages 8
+ *   tree:  | page size 4 | flags 2 | depth 2 | branches 8 | leaves 8 | overflow pages 8
  *          | rows 8 | root 8 |
  * </pre>
  *
- * <p>The rows of the main tree are the trees of the named databases. Damage is an {@link
- * EngineException} of kind {@code CORRUPT}.
+ * <p>The rows of the main tree describe the trees of the named databases. Corruption is reported as
+ * an {@link EngineException} of kind {@code CORRUPT}.
  */
 final class DataFile implements Closeable {
 
@@ -40,13 +40,13 @@ final class DataFile implements Closeable {
   private static final int META_BYTES = COMMIT_AT + Long.BYTES;
   private static final int MAX_PAGE_BYTES = 64 << 10;
 
-  /** One commit may free millions of pages; their numbers are read in parts of this size. */
+  /** One commit may free millions of pages, so their numbers are read in chunks of this size. */
   private static final int READ_BYTES = 64 << 10;
 
-  /** The state of the file after a commit. */
+  /** The contents of a meta page, which describe the file after a commit. */
   record Meta(long commit, long lastPage, Tree free, Tree main) {}
 
-  /** A tree, with the number of all its pages. */
+  /** A tree's descriptor. {@code pages} is the total of its branch, leaf and overflow pages. */
   record Tree(int flags, int depth, long pages, long rows, long root) {
 
     static final int BYTES = 48;
@@ -62,7 +62,7 @@ final class DataFile implements Closeable {
   private final RandomAccessFile file;
   private final int pageBytes;
 
-  /** Opens a file, and checks those parts of its metas that no commit changes. */
+  /** Opens a file and validates the meta page fields that commits never change. */
   DataFile(Path path) throws IOException {
     this.path = path;
     if (Files.notExists(path)) {
@@ -108,7 +108,7 @@ final class DataFile implements Closeable {
     return directory.resolve("data.mdb");
   }
 
-  /** Whether LMDB would create the file anew. */
+  /** Whether the file is missing or empty, in which case LMDB would initialize it. */
   static boolean isBlank(Path path) {
     return path.toFile().length() == 0;
   }
@@ -121,7 +121,7 @@ final class DataFile implements Closeable {
     return file.length() / pageBytes;
   }
 
-  /** Returns the meta with which LMDB would open the file. No commit may be under way. */
+  /** Returns the meta page that LMDB would use to open the file. No commit may be in progress. */
   Meta newestMeta() throws IOException {
     Meta first = meta(0);
     Meta second = meta(1);
@@ -133,7 +133,7 @@ final class DataFile implements Closeable {
     return newest;
   }
 
-  /** Returns what the page holds to which a commit has written its meta. */
+  /** Returns the current contents of the meta page that the given commit wrote to. */
   Meta meta(long commit) throws IOException {
     ByteBuffer page = read(commit % META_PAGES * pageBytes, META_BYTES);
     return new Meta(
@@ -143,7 +143,10 @@ final class DataFile implements Closeable {
         Tree.at(page, MAIN_TREE_AT));
   }
 
-  /** Returns a page of a commit, which must know its own number, and be of a kind. */
+  /**
+   * Reads a page of a commit, and checks that it has the expected page number and flags and that it
+   * has lost no rows.
+   */
   ByteBuffer page(Meta meta, long number, int flags) throws IOException {
     ByteBuffer page = read(checked(meta, number) * pageBytes, pageBytes);
     if (page.getLong(0) != number || page.getChar(PageFormat.FLAGS_AT) != flags) {
@@ -155,7 +158,7 @@ final class DataFile implements Closeable {
     return page;
   }
 
-  /** Reads a row of the tree of free pages, whose value is {@code | count 8 | each number 8 |}. */
+  /** Reads a row of the free page tree, whose value is {@code | count 8 | each page number 8 |}. */
   void readFreePages(Meta meta, ByteBuffer leaf, int node, LongConsumer sink) throws IOException {
     long leafNumber = leaf.getLong(0);
     int inLeaf = PageFormat.valueAt(leaf, node);
@@ -176,7 +179,7 @@ final class DataFile implements Closeable {
     }
   }
 
-  /** Returns the number of a page, if a commit has such a page. */
+  /** Returns the page number, or throws if the commit has no such page. */
   long checked(Meta meta, long number) {
     if (number < META_PAGES || number > meta.lastPage) {
       throw damaged(number, "is referenced but does not exist");

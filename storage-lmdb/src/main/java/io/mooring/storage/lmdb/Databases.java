@@ -22,10 +22,10 @@ final class Databases {
   static final int COUNT = Space.values().length + 1;
 
   /**
-   * What the databases contain.
+   * The space that the databases use.
    *
-   * @param bytes size of the pages that contain rows
-   * @param hasLargeValues whether any value has pages of its own
+   * @param bytes the total size of the pages that contain rows
+   * @param hasLargeValues whether any value is stored on overflow pages
    */
   record Usage(long bytes, boolean hasLargeValues) {
 
@@ -49,14 +49,15 @@ final class Databases {
     pages = new LeafPage.Geometry(env.stat().pageSize);
   }
 
-  /** Whether a file has not seen the end of the first opening, which creates the databases. */
+  /** Whether the file's first open, which creates the databases, never completed. */
   static boolean areIncomplete(Path data) {
     if (DataFile.isBlank(data)) {
       return true;
     }
     try (DataFile file = new DataFile(data)) {
       DataFile.Meta meta = file.newestMeta();
-      return meta.commit() < COUNT && meta.main().rows() < COUNT; // each takes one commit
+      return meta.commit() < COUNT
+          && meta.main().rows() < COUNT; // creating each database takes one commit
     } catch (IOException e) {
       throw DataFile.unreadable(data, e);
     }
@@ -79,7 +80,6 @@ final class Databases {
     return longKeys;
   }
 
-  /** The geometry of the pages. */
   LeafPage.Geometry pages() {
     return pages;
   }

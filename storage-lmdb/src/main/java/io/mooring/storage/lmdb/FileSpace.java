@@ -9,38 +9,55 @@ import java.nio.file.Path;
 import org.slf4j.LoggerFactory;
 
 /**
- * The space in LMDB's file and in its map, as a member must know it to refuse writes in time.
+ * Tracks the space in LMDB's file and memory map, so that a member can reject writes before it runs
+ * out.
  *
- * <p>The file never shrinks, and cannot outgrow the map. Later commits reuse its free pages, but a
- * value larger than a page needs adjacent ones. So a store that has such values reports its other
- * free pages as scattered. It reads the {@link FreeList} only near the end of the disk or the map;
- * until then all free pages count as scattered, which stops no write.
+ * <p>The file never shrinks and cannot outgrow the map. Later commits reuse its free pages, but a
+ * value larger than a page needs contiguous pages. A store that contains such values therefore
+ * reports its remaining free pages as fragmented ({@code scatteredBytes}). The {@link FreeList} is
+ * read only when the disk or the map is nearly full. Until then, all free pages count as
+ * fragmented, which does not block any write.
  *
- * <p>{@link #committed} belongs to the writer thread, {@link #sizes} to any.
+ * <p>Only the writer thread calls {@link #committed}. Any thread may call {@link #sizes}.
  */
 final class FileSpace {
 
   private static final long MIB = 1 << 20;
 
-  /** What deletes need of the map: too little for puts, and enough for the alarm to end later. */
+  /**
+   * Map headroom that deletes need. It is too small to admit puts, but large enough for the alarm
+   * to clear later.
+   */
   private static final long DELETE_BYTES = 48 * MIB;
 
-  /** Map beyond the file of a store that has filled its own, to replay the log and to delete. */
+  /**
+   * Space mapped beyond the end of the file once a store has filled its map, so that it can replay
+   * the Raft log and delete keys.
+   */
   private static final long EXTRA_MAP_BYTES = 512 * MIB;
 
-  /** The free list is read while the file can grow by less than this. */
+  /** The free list is read only while the file has less than this much room to grow. */
   private static final long NEAR_END_BYTES = 1024 * MIB;
 
-  /** Pages count as adjacent if a value of this size fits, and the largest since the start. */
+  /**
+   * Free pages count as contiguous if they can hold a value of this size, as well as the largest
+   * value written since startup.
+   */
   private static final long LARGE_VALUE_BYTES = MIB;
 
-  /** The list takes 1/512 of the free space, and is read after changes of twice its size. */
+  /**
+   * The free list's size is 1/512 of the free space. It is reread after changes that total twice
+   * that size.
+   */
   private static final int CHANGED_PART = 256;
 
-  /** Counts as changed by any commit, for the pages that it copies. */
+  /** Added to the changed bytes for every commit, to account for the pages that it copies. */
   private static final long COMMIT_BYTES = MIB;
 
-  /** All pages, those with rows, and the free ones that any of the store's values can use. */
+  /**
+   * The size of all pages, of the pages that contain rows, and of the free pages that are usable
+   * for any of the store's values.
+   */
   private record Pages(long fileBytes, long usedBytes, long adjacentBytes) {}
 
   private final Path data;
@@ -51,13 +68,13 @@ final class FileSpace {
   private volatile Pages pages = new Pages(0, 0, 0);
   private long largestValueBytes = LARGE_VALUE_BYTES;
 
-  /** By how much the store has changed since the list was read. */
+  /** How much the store has changed since the free list was last read. */
   private long changedBytes;
 
   /**
-   * Begins with an empty store.
+   * Creates a tracker that initially reports an empty store.
    *
-   * @param limitBytes the option {@code map-bytes}, as far as the system has granted it
+   * @param limitBytes the {@code map-bytes} option, reduced to what the OS granted
    * @param mapBytes the size of the map, from {@link #mapBytes}
    */
   FileSpace(Path directory, int pageBytes, long limitBytes, long mapBytes) {
@@ -67,7 +84,10 @@ final class FileSpace {
     this.mapBytes = mapBytes;
   }
 
-  /** Returns the size of the map for a limit: the limit, unless the store has filled it. */
+  /**
+   * Returns the map size for a limit. This is the limit itself, unless the store has already filled
+   * it.
+   */
   static long mapBytes(Path directory, long limitBytes) {
     long fileBytes = fileBytes(DataFile.in(directory));
     boolean filled = fileBytes > 0 && fileBytes + DELETE_BYTES > limitBytes;
@@ -75,10 +95,10 @@ final class FileSpace {
   }
 
   /**
-   * Takes the state after a commit, or at the start. No write transaction is open.
+   * Updates the sizes after a commit or at startup. No write transaction may be open.
    *
-   * @param writtenBytes the values of the commit together
-   * @param largestBytes the largest of them
+   * @param writtenBytes the total size of the commit's values
+   * @param largestBytes the size of its largest value
    */
   void committed(Databases.Usage usage, long writtenBytes, long largestBytes) {
     Pages before = pages;
@@ -90,7 +110,7 @@ final class FileSpace {
     long adjacentBytes;
     if (!usage.hasLargeValues()) {
       adjacentBytes = freeBytes;
-      changedBytes = fileBytes; // the first large value makes the list due
+      changedBytes = fileBytes; // forces a free list read after the first large value
     } else if (!isNearEnd(fileBytes)) {
       adjacentBytes = 0;
       changedBytes = fileBytes;
@@ -112,7 +132,7 @@ final class FileSpace {
     try {
       return FreeList.bytesFor(largestValueBytes, data, pageBytes);
     } catch (IOException | ArithmeticException e) {
-      // It is only an estimate.
+      // The result is only an estimate, so this is not fatal.
       LoggerFactory.getLogger(FileSpace.class)
           .warn(
               "cannot read the free list of {}; treating all free pages as fragmented: {}",
@@ -122,7 +142,9 @@ final class FileSpace {
     }
   }
 
-  /** Returns the sizes after the last commit. Event loops call it, so it must not ask the disk. */
+  /**
+   * Returns the sizes as of the last commit. Event loops call this, so it must not access the disk.
+   */
   Sizes sizes() {
     Pages now = pages;
     long fileBytes = now.fileBytes;
@@ -130,12 +152,18 @@ final class FileSpace {
     return new Sizes(fileBytes, now.usedBytes, 0, 0, scatteredBytes, maxBytes(fileBytes));
   }
 
-  /** The extra map of a store that has filled its own is for deletes, and not for new data. */
+  /**
+   * Excludes the extra space mapped for a store that has filled its map, which is meant for deletes
+   * and not for new data.
+   */
   private long maxBytes(long fileBytes) {
     return Math.min(mapBytes, Math.max(limitBytes, fileBytes + DELETE_BYTES));
   }
 
-  /** Where the file is as large as the map, only the part up to its last page counts. */
+  /**
+   * Returns the file size. On systems that extend the file to the size of the map, only the part up
+   * to the last page counts.
+   */
   private static long fileBytes(Path data) {
     try {
       if (OperatingSystem.EXTENDS_MAPPED_FILES) {

@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.BitSet;
 
 /**
- * The free pages of an environment. LMDB lists them in a tree that lmdbjava cannot open, so this
- * class reads the {@link DataFile}. No write transaction may be open meanwhile.
+ * The free pages of an environment. LMDB keeps them in a tree that lmdbjava cannot open, so this
+ * class reads the {@link DataFile} directly. No write transaction may be open while it does.
  */
 final class FreeList {
 
@@ -23,7 +23,9 @@ final class FreeList {
     }
   }
 
-  /** Returns how much of the free space can take values of a size, each in adjacent pages. */
+  /**
+   * Returns how much of the free space can hold values of the given size, each in contiguous pages.
+   */
   static long bytesFor(long valueBytes, Path data, int pageBytes) throws IOException {
     try (DataFile file = new DataFile(data)) {
       long runPages = (PageFormat.HEADER_BYTES + valueBytes + pageBytes - 1) / pageBytes;
@@ -32,9 +34,10 @@ final class FreeList {
   }
 
   /**
-   * Refuses a file that ends before a page that is in use, whose read would end the process with
-   * SIGBUS. A whole file may end before its last page, too: LMDB does not write a page that is
-   * freed in the transaction that took it. Called before LMDB maps the file.
+   * Rejects a file that ends before a page that is in use, because reading that page would kill the
+   * process with SIGBUS. An intact file can also end before its last page, since LMDB does not
+   * write a page that is allocated and freed in the same transaction. Called before LMDB maps the
+   * file.
    */
   static void checkNotCut(Path data) {
     if (DataFile.isBlank(data)) {
@@ -52,7 +55,7 @@ final class FreeList {
     }
   }
 
-  /** Returns the size of a file without what follows its last page; 0 if it is missing. */
+  /** Returns the file's size up to the end of its last page, or 0 if the file is missing. */
   static long bytesToLastPage(Path data) throws IOException {
     if (DataFile.isBlank(data)) {
       return 0;

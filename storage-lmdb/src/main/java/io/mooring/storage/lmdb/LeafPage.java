@@ -15,15 +15,15 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Reads rows directly from the leaf page under a cursor of a read transaction. A native call for
- * each row would cost as much as reading the row.
+ * Reads rows directly from the leaf page at which a read transaction's cursor is positioned. This
+ * avoids one native call per row, which would cost as much as reading the row.
  *
- * <p>{@link PageFormat} has the layout. A page is used only if the row that LMDB itself found on it
- * is found here at the same address. Otherwise, and for values on pages of their own, {@link
- * #enter} and {@link #next} return false and the caller must use the cursor.
+ * <p>{@link PageFormat} describes the layout. A page is used only if this class finds the cursor's
+ * current row at the same address as LMDB did. Otherwise, and for values on overflow pages, {@link
+ * #enter} and {@link #next} return false and the caller must fall back to the cursor.
  *
- * <p>The returned buffers are valid until the next call. They point to pages that no one changes
- * during the read transaction. One thread at a time.
+ * <p>The returned buffers are valid until the next call. They point to pages that do not change
+ * during the read transaction. Not thread-safe.
  */
 final class LeafPage {
 
@@ -33,8 +33,8 @@ final class LeafPage {
     private final int pageBytes;
 
     /**
-     * @param pageBytes page size of the environment. Rows are read from pages only if an LMDB page
-     *     cannot span several pages of the machine
+     * @param pageBytes the environment's page size. Rows are read directly from pages only if an
+     *     LMDB page cannot span several OS pages
      */
     Geometry(long pageBytes) {
       long machine = PageManager.getInstance().pageSize();
@@ -47,26 +47,26 @@ final class LeafPage {
   private static final MemoryIO MEMORY = MemoryIO.getInstance();
   private static final ByteBuffer NONE = ByteBuffer.allocate(0);
 
-  /** The range of addresses that one buffer covers: many whole pages. */
+  /** The size of the address range that one buffer covers, which spans many whole pages. */
   private static final long WINDOW_BYTES = 1 << 30;
 
   private final int pageBytes;
   private long pageAddress;
   private long windowAddress;
 
-  /** The memory around the page, and the position of the page in it. */
+  /** A buffer over the memory around the page, and the page's offset in it. */
   private ByteBuffer window = NONE;
 
   private int pageAt;
   private ByteBuffer key = NONE;
   private ByteBuffer value = NONE;
 
-  /** The current row and the number of rows on the page. */
+  /** The index of the current row, and the number of rows on the page. */
   private int index;
 
   private int rows;
 
-  /** Only written, so that the compiler does not remove the prefetch. */
+  /** Never read. It keeps the JIT compiler from eliminating the prefetch. */
   @SuppressWarnings("unused")
   private long seen;
 
@@ -75,10 +75,11 @@ final class LeafPage {
   }
 
   /**
-   * Uses the page with the current row of a cursor; {@link #next} continues after that row. A page
-   * that has lost rows is refused, so that no list or watch skips them.
+   * Switches to the page that contains a cursor's current row, so that {@link #next} continues
+   * after that row. A page that has lost rows is rejected as corrupt, so that no range read or
+   * watch skips them.
    *
-   * @return false when the rows of this page must be read with the cursor
+   * @return false if this page's rows must be read with the cursor
    */
   boolean enter(ByteBuffer rowKey, ByteBuffer rowValue) {
     rows = 0;
@@ -114,8 +115,8 @@ final class LeafPage {
   }
 
   /**
-   * Creates a buffer only when the page is outside the current one. A buffer for each page would
-   * cost as much as two of its rows.
+   * Creates a new buffer only if the page is outside the current one. Creating a buffer per page
+   * would cost as much as reading two rows.
    */
   private void moveWindow(long address) {
     long start = address & -WINDOW_BYTES;
@@ -128,8 +129,8 @@ final class LeafPage {
   }
 
   /**
-   * Loads all cache lines of the page at once, where no load depends on another. Reading row by row
-   * would wait for each line separately.
+   * Touches all of the page's cache lines with independent loads, so that the cache misses overlap.
+   * Reading row by row would wait for each line in turn.
    */
   private void prefetch() {
     long sum = 0;
@@ -147,7 +148,7 @@ final class LeafPage {
   /**
    * Moves to the next row of the page.
    *
-   * @return false when the page has no further row, or the row is not completely on this page
+   * @return false if the page has no more rows, or if the next row is not entirely on this page
    */
   boolean next() {
     if (index + 1 >= rows) {
@@ -166,12 +167,12 @@ final class LeafPage {
     return true;
   }
 
-  /** The key of the current row, after {@link #next}. */
+  /** Returns the current row's key. Valid after {@link #next} has returned true. */
   ByteBuffer key() {
     return key;
   }
 
-  /** The value of the current row, after {@link #next}. */
+  /** Returns the current row's value. Valid after {@link #next} has returned true. */
   ByteBuffer value() {
     return value;
   }

@@ -11,14 +11,14 @@ import org.lmdbjava.Cursor;
 import org.lmdbjava.GetOp;
 
 /**
- * A cursor over a space. Where a long key starts, it descends into the nodes of {@link LongKeys}:
- * the root cursor stays on the row that leads to the first node, and a second cursor walks the
- * nodes. The path has a level for each 502 bytes of a key, so no method may recurse along it.
+ * A cursor over a space. When it reaches a long key, it descends into the {@link LongKeys} trie:
+ * the root cursor stays on the row that points to the first node, and a second cursor traverses the
+ * nodes. The path has one level per 502 key bytes, so no method may recurse along it.
  */
 final class LmdbCursor implements StoreCursor {
 
-  /** A node on the path: its number and the fragment that leads to it. */
-  @SuppressWarnings("ArrayRecordComponent") // frozen, and never compared
+  /** A node on the path: its number, and the key fragment that leads to it. */
+  @SuppressWarnings("ArrayRecordComponent") // never modified or compared
   private record Level(long node, byte[] fragment) {}
 
   private final LmdbView view;
@@ -26,8 +26,8 @@ final class LmdbCursor implements StoreCursor {
   private final Cursor<ByteBuffer> root;
 
   /**
-   * The page of the root cursor if {@link #pageKnown}; it is ahead of the cursor if {@link
-   * #pageShown}.
+   * The root cursor's page, valid if {@link #pageKnown} is set. If {@link #pageShown} is set, its
+   * position is ahead of the cursor's.
    */
   private final LeafPage page;
 
@@ -112,7 +112,10 @@ final class LmdbCursor implements StoreCursor {
     }
   }
 
-  /** Moves to the next row of the root, on the known page or with the cursor. */
+  /**
+   * Moves to the next root row, reading it from the current page if possible and using the cursor
+   * otherwise.
+   */
   private boolean nextInRoot() {
     if (!pageKnown) {
       page.enter(root.key(), root.val());
@@ -130,7 +133,7 @@ final class LmdbCursor implements StoreCursor {
     return hasRow;
   }
 
-  /** Moves the root cursor to the current row, if the page is ahead of it. */
+  /** Moves the root cursor to the current row, if direct page reads have advanced past it. */
   private void settleRootCursor() {
     if (pageShown) {
       pageShown = false;
@@ -142,10 +145,10 @@ final class LmdbCursor implements StoreCursor {
   }
 
   /**
-   * Moves on to the first row that ends a key: into each node that a row leads to, and out of each
-   * node that has no further row.
+   * Advances to the first row that completes a key, descending into each node that a row points to
+   * and ascending from each node that is exhausted.
    *
-   * @param moved whether the cursor of the current level has found a row
+   * @param moved whether the current level's cursor has found a row
    * @return false at the end of the space
    */
   private boolean settle(boolean moved) {
@@ -175,19 +178,26 @@ final class LmdbCursor implements StoreCursor {
     return path.get(path.size() - 1).node();
   }
 
-  /** Descends to the first row of the node that a cursor's row leads to; false without a row. */
+  /**
+   * Descends to the first row of the node that a cursor's row points to. Returns false if there is
+   * no row.
+   */
   private boolean enterNode(Cursor<ByteBuffer> cursor, int fragmentOffset) {
     byte[] fragment = new byte[LongKeys.PLAIN_BYTES];
     cursor.key().get(fragmentOffset, fragment);
     long node = cursor.val().getLong(0);
-    if (!path.isEmpty() && node <= currentNode()) { // numbers rise, so this could be a cycle
+    if (!path.isEmpty()
+        && node <= currentNode()) { // child numbers always increase, so this may be a cycle
       throw LmdbErrors.damaged("a long key leads back to node " + node);
     }
     path.add(new Level(node, fragment));
     return nodes().get(transaction.emptyKey().putLong(node).flip(), GetOp.MDB_SET_RANGE);
   }
 
-  /** Ascends to the row after the one that led to the current node; false without a row. */
+  /**
+   * Ascends to the row after the one that pointed to the current node. Returns false if there is no
+   * row.
+   */
   private boolean leaveNode() {
     Level left = path.remove(path.size() - 1);
     if (path.isEmpty()) {

@@ -12,18 +12,21 @@ import io.mooring.api.storage.ordered.ValueLayout;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Opens the LMDB engine. */
+/** Provides the {@code lmdb} engine. */
 public final class LmdbEngineProvider implements EngineProvider {
 
   private static final int FORMAT_VERSION = 1;
 
   /**
-   * The overlay gets 1/8 of the heap, and the caches at most half as much: LMDB's own cache is the
-   * page cache of the operating system.
+   * The overlay gets up to 1/8 of the heap, and the caches at most half as much, because LMDB
+   * relies on the OS page cache.
    */
   private static final int HEAP_SHARE = 8;
 
-  /** A page of the system's cache is read nearly as fast, so a part of the allowance is enough. */
+  /**
+   * Reading from the OS page cache is nearly as fast as a heap cache hit, so a fraction of the
+   * cache budget is enough.
+   */
   private static final int CACHE_PART = 4;
 
   private static final EngineOption<Long> MAP_BYTES =
@@ -59,7 +62,10 @@ public final class LmdbEngineProvider implements EngineProvider {
     return false;
   }
 
-  /** Binding LMDB's functions generates code, which takes a quarter of the whole start. */
+  /**
+   * Binding LMDB's native functions generates code, which takes a quarter of the total startup
+   * time.
+   */
   @Override
   public void warmUp() {
     NativeLibrary.load();

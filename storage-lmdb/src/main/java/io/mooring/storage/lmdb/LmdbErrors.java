@@ -11,7 +11,7 @@ import org.lmdbjava.LmdbException;
 import org.lmdbjava.LmdbNativeException;
 import org.lmdbjava.Txn;
 
-/** Turns errors of LMDB into engine faults. */
+/** Translates LMDB errors into {@link EngineException}s. */
 final class LmdbErrors {
 
   private static final int EIO = 5;
@@ -39,7 +39,7 @@ final class LmdbErrors {
     return new EngineException(kind(cause), where + advice(cause), cause);
   }
 
-  /** LMDB reports a write that was cut short by a full device as EIO, like a broken device. */
+  /** LMDB reports a short write on a full device as EIO, the same as for a failed device. */
   private static boolean isDeviceFull(Path directory, RuntimeException cause) {
     if (!(cause instanceof LmdbNativeException known)) {
       return false;
@@ -56,7 +56,7 @@ final class LmdbErrors {
     return new EngineException(Kind.CLOSED, "LMDB in " + directory + " was used after close", null);
   }
 
-  /** Whether the system refused the address space for the map. */
+  /** Whether the OS could not provide the address space for the map. */
   static boolean outOfAddresses(LmdbException cause) {
     return cause instanceof LmdbNativeException known && known.getResultCode() == ENOMEM;
   }
@@ -70,8 +70,8 @@ final class LmdbErrors {
     if (cause instanceof Env.MapFullException || cause instanceof Env.ReadersFullException) {
       return Kind.FULL;
     }
-    // Only these two come from the content of pages. MDB_PANIC follows a failed write of a meta
-    // page. MDB_INVALID is about lock.mdb, since DataFile has checked the meta pages before.
+    // Only these two are caused by page contents. MDB_PANIC follows a failed meta page write.
+    // MDB_INVALID refers to lock.mdb, because DataFile has already validated the meta pages.
     if (cause instanceof LmdbNativeException.PageCorruptedException
         || cause instanceof LmdbNativeException.PageNotFoundException) {
       return Kind.CORRUPT;

@@ -25,12 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An LMDB environment as an ordered store. Commits are durable when they return, because LMDB syncs
- * each of them (NOSYNC, NOMETASYNC, MAPASYNC, WRITEMAP and NOLOCK are not set).
+ * An ordered store backed by an LMDB environment. Commits are durable when they return, because
+ * LMDB syncs each one (NOSYNC, NOMETASYNC, MAPASYNC, WRITEMAP and NOLOCK are not set).
  *
- * <p>Read transactions are pooled, reset between uses, and not bound to threads. The store counts
- * everything that uses the environment. {@link #close} closes the environment only when there are
- * no users left; otherwise the last view does it.
+ * <p>Read transactions are pooled, reset between uses, and not bound to threads. The environment is
+ * reference counted: {@link #close} closes it if it has no users left, and otherwise the last view
+ * does.
  */
 final class LmdbStore implements OrderedStore {
 
@@ -41,23 +41,28 @@ final class LmdbStore implements OrderedStore {
   static final long SMALLEST_MAP_BYTES = 1L << 30;
 
   /**
-   * Address space, which is halved until the system grants it. On Windows it is disk space, too.
+   * The address space to reserve, which is halved until the OS grants it. On Windows, the map also
+   * takes up disk space.
    */
   static final long DEFAULT_MAP_BYTES =
       OperatingSystem.EXTENDS_MAPPED_FILES ? SMALLEST_MAP_BYTES : 1L << 40;
 
-  /** A member has a reader thread for each processor, or up to so many if it is embedded. */
+  /** A member has one reader thread per CPU, or up to this many if it is embedded. */
   private static final int EMBEDDED_READER_THREADS = 1024;
 
-  /** Views of the threads whose number does not follow the processors, with a wide margin. */
+  /**
+   * A generous allowance for the views of threads whose number does not depend on the CPU count.
+   */
   private static final int OTHER_VIEWS = 256;
 
-  /** Read transactions that an idle store keeps. A busy one keeps as many as are in use. */
+  /**
+   * Read transactions that an idle store keeps pooled. A busy store keeps as many as are in use.
+   */
   private static final int IDLE_POOL_SIZE = 64;
 
   private static final long CLOSE_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
 
-  /** Number of commits between two checks for readers of processes that have died. */
+  /** Number of commits between checks for stale readers left by dead processes. */
   private static final int READER_CHECK_COMMITS = 1024;
 
   private final Path directory;
@@ -102,9 +107,9 @@ final class LmdbStore implements OrderedStore {
   }
 
   /**
-   * Opens the environment without changing a file. It does not use LMDB's table of readers, so no
-   * process may write meanwhile. A store without a commit of rows may lack its file or some of its
-   * databases, and an empty store stands in for it.
+   * Opens the environment without modifying any file. It bypasses LMDB's reader table, so no
+   * process may write concurrently. A store that has never committed rows may be missing its file
+   * or some of its databases, in which case an empty store is returned.
    */
   static OrderedStore openReadOnly(Path directory) {
     if (Databases.areIncomplete(DataFile.in(directory))) {
@@ -112,7 +117,7 @@ final class LmdbStore implements OrderedStore {
     }
     return open(
         directory,
-        SMALLEST_MAP_BYTES, // a larger file gets a map of its size
+        SMALLEST_MAP_BYTES, // a larger file is still mapped in full
         PortableProxy.best(),
         EnvFlags.MDB_NOTLS,
         EnvFlags.MDB_RDONLY_ENV,
@@ -142,7 +147,7 @@ final class LmdbStore implements OrderedStore {
           throw e;
         }
       } catch (IllegalArgumentException unknownToBinding) {
-        // The binding knows only the error numbers of Unix.
+        // The binding recognizes only Unix error numbers.
         throw LmdbErrors.of(directory, unknownToBinding);
       } catch (LmdbException e) {
         if (!LmdbErrors.outOfAddresses(e) || limitBytes <= SMALLEST_MAP_BYTES) {
@@ -153,7 +158,10 @@ final class LmdbStore implements OrderedStore {
     }
   }
 
-  /** The binding encodes a path in the default charset, which need not be that of file names. */
+  /**
+   * Re-encodes a path for the binding, which uses the default charset even if file names use a
+   * different one.
+   */
   private static File forBinding(Path directory) {
     byte[] wanted = directory.toAbsolutePath().toString().getBytes(OperatingSystem.PATH_CHARSET);
     String spelled = new String(wanted, Charset.defaultCharset());
@@ -183,7 +191,10 @@ final class LmdbStore implements OrderedStore {
     }
   }
 
-  /** The largest number of open views: two for each reader thread. A slot takes 64 bytes. */
+  /**
+   * Returns the maximum number of open views, allowing two per reader thread. Each slot takes 64
+   * bytes.
+   */
   static int readerSlots(int processors) {
     return 2 * Math.max(processors, EMBEDDED_READER_THREADS) + OTHER_VIEWS;
   }
@@ -192,7 +203,10 @@ final class LmdbStore implements OrderedStore {
     return directory;
   }
 
-  /** Tells a limit about each commit. Called before the first transaction. */
+  /**
+   * Sets the read-ahead limit, which is notified of every commit. Must be called before the first
+   * transaction.
+   */
   void limitReadAhead(ReadAheadLimit limit) {
     readAheadLimit = limit;
   }
@@ -213,7 +227,7 @@ final class LmdbStore implements OrderedStore {
     }
   }
 
-  /** Called after a commit; {@link FileSpace#committed} explains the sizes. */
+  /** Called after a commit. See {@link FileSpace#committed} for the size parameters. */
   void committed(long sequence, Databases.Usage usage, long writtenBytes, long largestBytes) {
     space.committed(usage, writtenBytes, largestBytes);
     if (readAheadLimit != null) {
@@ -262,7 +276,7 @@ final class LmdbStore implements OrderedStore {
     }
   }
 
-  /** Returns the read transaction of a closed view to the pool, and trims the pool. */
+  /** Returns a closed view's read transaction to the pool, and trims the pool. */
   void giveBack(NativeTxn transaction) {
     try {
       transaction.txn.reset();
@@ -281,8 +295,8 @@ final class LmdbStore implements OrderedStore {
   }
 
   /**
-   * Frees a transaction that was reset, and its reader slot. lmdbjava aborts only a transaction
-   * that is ready; closing any other would leave its slot taken.
+   * Frees a reset transaction and its reader slot. It must be renewed first, because lmdbjava
+   * aborts a transaction only if it is ready, and closing any other would leak the slot.
    */
   private static void discard(NativeTxn pooled) {
     pooled.txn.renew();
@@ -315,7 +329,7 @@ final class LmdbStore implements OrderedStore {
     }
   }
 
-  /** Writes a copy of the newest commit, without free pages, into an empty directory. */
+  /** Writes a compacted copy of the newest commit, without free pages, to an empty directory. */
   void copyTo(Path target) {
     addUser(false);
     try {
@@ -339,7 +353,7 @@ final class LmdbStore implements OrderedStore {
 
   @Override
   public void compact() {
-    // Later commits use the pages of deleted rows again.
+    // Later commits reuse the pages of deleted rows.
   }
 
   @Override

@@ -49,14 +49,20 @@ final class LmdbTxn implements StoreTxn {
     }
   }
 
-  /** Records the size of a value, and returns it as LMDB reads it: from position 0. */
+  /**
+   * Records a value's size, and returns a buffer that starts at position 0, which is where LMDB
+   * reads from.
+   */
   private ByteBuffer counted(ByteBuffer value) {
     writtenBytes += value.remaining();
     largestValueBytes = Math.max(largestValueBytes, value.remaining());
     return value.position() == 0 ? value : value.slice();
   }
 
-  /** Rows come in key order, and a cursor searches from the root only when it leaves its page. */
+  /**
+   * Reuses one cursor per space. Rows arrive in key order, and a cursor searches from the root only
+   * when it leaves its page.
+   */
   private Cursor<ByteBuffer> cursor(Space space) {
     Cursor<ByteBuffer> cursor = cursors.get(space);
     if (cursor == null) {

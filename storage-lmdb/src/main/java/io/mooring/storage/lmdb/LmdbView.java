@@ -48,7 +48,7 @@ final class LmdbView implements StoreView {
     }
   }
 
-  /** The number of the commit that this view reads. */
+  /** Returns the LMDB transaction ID of the commit that this view reads. */
   long commit() {
     return transaction.txn.getId();
   }

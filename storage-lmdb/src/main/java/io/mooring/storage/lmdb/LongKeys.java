@@ -7,34 +7,39 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores keys that are longer than LMDB allows, in exact order, as a trie of fragments.
+ * Stores keys that exceed LMDB's length limit as a trie of fragments, preserving their exact order.
  *
  * <p>A key of at most {@value #PLAIN_BYTES} bytes is stored unchanged in its space. A longer key is
- * stored as its first {@value #PLAIN_BYTES} bytes and a zero; the value leads to a node. The rest
- * of the key is stored in that node in the same way. All nodes share one database:
+ * stored as its first {@value #PLAIN_BYTES} bytes followed by a zero byte, with a node number as
+ * the value. The rest of the key is stored in that node in the same way. All nodes share one
+ * database. Widths are in bytes.
  *
  * <pre>
  *   in the space    | key, up to 502 |                    -> value
  *                   | first 502 of the key | 0 |          -> node 8
  *   in long keys    | node 8 | rest, up to 502 |          -> value
  *                   | node 8 | next 502 | 0 |             -> node 8
- *                   | 0 8 |                               -> last node number given out 8
+ *                   | 0 8 |                               -> last allocated node number 8
  * </pre>
  *
- * <p>Why the order is exact: a node contains only keys that start with the same 502 bytes. They are
- * all above the plain key of exactly these bytes. Any other key that is above this plain key
- * differs within the first 502 bytes, so it is above all keys of the node. The fragment with its
- * zero has exactly this place in the order, and no plain key is that long.
+ * <p>The order is exact because all keys in a node start with the same 502 bytes, and therefore
+ * sort after the plain key that consists of exactly those bytes. Any other key that sorts after
+ * that plain key differs within the first 502 bytes, so it also sorts after every key in the node.
+ * The fragment with its trailing zero occupies exactly this position, and no plain key is that
+ * long.
  */
 final class LongKeys {
 
-  /** Longest key, and longest fragment, that is stored unchanged. */
+  /** Maximum length of a key or fragment that is stored unchanged. */
   static final int PLAIN_BYTES = 502;
 
-  /** Longest key that is passed to LMDB, whose limit is 511. */
+  /** Maximum length of a key passed to LMDB, whose limit is 511. */
   static final int MAX_STORED_BYTES = Long.BYTES + PLAIN_BYTES + 1;
 
-  /** The space itself as a node. Its fragments have no node number in front. */
+  /**
+   * The node number that stands for the space itself. Its fragments are not prefixed with a node
+   * number.
+   */
   static final long ROOT = 0;
 
   private LongKeys() {}
@@ -76,7 +81,7 @@ final class LongKeys {
     }
   }
 
-  /** Removes a key, and the nodes that become empty. */
+  /** Deletes a key and any nodes that become empty. */
   static void delete(NativeTxn transaction, Space space, byte[] key) {
     List<Long> path = new ArrayList<>();
     long node = ROOT;
@@ -99,7 +104,7 @@ final class LongKeys {
   }
 
   /**
-   * The stored key of a fragment. Borrowed.
+   * Returns the stored key for a fragment, in a borrowed buffer.
    *
    * @param offset where the fragment starts in the key
    * @param onward whether the key continues in another node

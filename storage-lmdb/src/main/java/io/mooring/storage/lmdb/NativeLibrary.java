@@ -8,9 +8,10 @@ import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Meta;
 
 /**
- * Loads LMDB's native code. The Java binding would unpack it into the temporary directory and leave
- * it there when the process is killed. This class deletes the file right after loading it: a mapped
- * file needs no name. A directory that was set with the binding's system property is not changed.
+ * Loads LMDB's native library. The Java binding would extract it to the temporary directory and
+ * leave it behind if the process is killed. This class instead deletes the file right after loading
+ * it, which is safe because it stays mapped. If the binding's system property names a directory,
+ * that directory is used and not cleaned up.
  */
 final class NativeLibrary {
 
@@ -18,15 +19,18 @@ final class NativeLibrary {
 
   private static boolean loaded;
 
-  /** Only the first attempt throws the cause: the JVM does not initialize a class twice. */
+  /**
+   * Saved because only the first attempt throws the real cause: the JVM never retries a failed
+   * class initialization.
+   */
   private static @Nullable Throwable failure;
 
   private NativeLibrary() {}
 
   /**
-   * Loads the library unless this process has loaded it before.
+   * Loads the library unless this process has already loaded it.
    *
-   * @throws EngineException when it cannot be loaded
+   * @throws EngineException if it cannot be loaded
    */
   @SuppressWarnings("StaticAssignmentOfThrowable") // the JVM reports the cause only once
   static synchronized void load() {
@@ -56,7 +60,8 @@ final class NativeLibrary {
         System.clearProperty(DIRECTORY);
       }
     } catch (IOException e) {
-      // Without a directory the binding reports the fault. One that stays goes at a later start.
+      // If the directory could not be created, let the binding report the error. If it could not be
+      // deleted, a later startup removes it.
       Meta.version();
     }
   }

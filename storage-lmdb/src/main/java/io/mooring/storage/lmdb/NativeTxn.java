@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Txn;
 
 /**
- * A native transaction for reading or writing, with the databases and the direct buffers that pass
- * keys to LMDB. One thread at a time.
+ * A native read or write transaction, together with the databases and the direct buffers used to
+ * pass keys to LMDB. Not thread-safe.
  */
 final class NativeTxn {
 
@@ -21,22 +21,25 @@ final class NativeTxn {
     this.databases = databases;
   }
 
-  /** A key in the form that LMDB needs. Valid until the next call. */
+  /** Copies a key into the direct key buffer, which is valid until the next call. */
   ByteBuffer key(byte[] bytes) {
     return key.clear().put(bytes).flip();
   }
 
-  /** An empty key buffer for the caller to fill and flip. Valid until the next call. */
+  /**
+   * Returns the cleared key buffer for the caller to fill and flip. It is valid until the next
+   * call.
+   */
   ByteBuffer emptyKey() {
     return key.clear();
   }
 
-  /** A number as a value. Valid until the next call. */
+  /** Encodes a number as a value. The buffer is valid until the next call. */
   ByteBuffer number(long value) {
     return number.clear().putLong(value).flip();
   }
 
-  /** The value of a key of any length, or null. */
+  /** Returns the value for a key of any length, or null. */
   @Nullable ByteBuffer get(Space space, byte[] bytes) {
     if (bytes.length > LongKeys.PLAIN_BYTES && !space.shortKeys()) {
       return LongKeys.get(this, space, bytes);

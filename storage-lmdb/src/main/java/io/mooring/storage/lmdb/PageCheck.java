@@ -16,24 +16,27 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks all trees of LMDB's file in Java. LMDB has no checksums, and trusts every page: a wrong
- * offset crashes it, and a wrong key in a branch hides rows from gets, but not from lists.
+ * Verifies every tree in LMDB's file, without native code. LMDB has no checksums and trusts every
+ * page: a bad offset crashes it, and a bad key in a branch page hides rows from gets but not from
+ * range scans.
  *
- * <p>Each page must have its own number, the kind that its depth demands, no gap between its nodes,
- * and ascending keys within the bounds that its parent gives. A step continues at the key where the
- * last one has stopped, in the newest commit. While that commit stays the same, as at a start, the
- * walk also counts the rows of each tree, and finds pages that are used twice, or used and free.
+ * <p>Each page must have the correct page number, the right type for its depth, no gaps between its
+ * nodes, and ascending keys within the bounds set by its parent. Each step reads the newest commit
+ * and resumes at the key where the previous step stopped. As long as that commit does not change,
+ * as is the case at startup, the check also verifies each tree's row count and detects pages that
+ * are referenced twice, or are both in use and free.
  */
 final class PageCheck implements FileCheck {
 
   /** A step takes about a millisecond, if the pages are in memory. */
   private static final int STEP_PAGES = 256;
 
-  /** LMDB's cursors go no deeper. */
+  /** The maximum depth that LMDB's cursors support. */
   private static final int MAX_DEPTH = 32;
 
   /**
-   * The flags that change how LMDB reads a tree. That of the free pages also has the environment's.
+   * The flags that affect how LMDB reads a tree. The free page tree's flags also include the
+   * environment's.
    */
   private static final int ORDER_FLAGS = 0x7e;
 
@@ -43,21 +46,21 @@ final class PageCheck implements FileCheck {
   private final Path data;
   private final @Nullable LmdbStore open;
 
-  // Where the next step begins. Tree 0 has the free pages, and the named ones follow.
+  // Where the next step resumes. Tree 0 is the free page tree, and the named databases follow.
   private int treeIndex;
   private byte[] from = FIRST;
 
   private @Nullable Meta firstMeta;
 
-  /** The pages that are used or free; null once the commit has changed. */
+  /** The pages found so far, whether in use or free. Null once the commit has changed. */
   private @Nullable BitSet seen = new BitSet();
 
   private long treeRows;
 
   /**
-   * Prepares the check of a directory.
+   * Creates a check for a directory.
    *
-   * @param open null if no store has the directory open
+   * @param open the store that has the directory open, or null if there is none
    */
   PageCheck(Path directory, @Nullable LmdbStore open) {
     this.data = DataFile.in(directory);
@@ -77,7 +80,8 @@ final class PageCheck implements FileCheck {
   }
 
   /**
-   * A view keeps the writer from reusing the pages of its commit, but not from reusing its meta.
+   * Runs a step while the writer may be committing. A view keeps the writer from reusing its
+   * commit's pages, but not from overwriting its meta page.
    */
   private boolean stepBesideWriter(LmdbStore store, DataFile file) throws IOException {
     try (LmdbView view = store.view()) {
@@ -95,7 +99,7 @@ final class PageCheck implements FileCheck {
     }
   }
 
-  /** One step, in one commit. */
+  /** One step of the check, which reads a single commit. */
   private final class Step {
     private final DataFile file;
     private final Meta meta;
@@ -132,7 +136,10 @@ final class PageCheck implements FileCheck {
       return false;
     }
 
-    /** The few named trees fit into one leaf. A creation that was killed has not made all. */
+    /**
+     * Returns the free page tree followed by the named trees, which all fit in one leaf. Some may
+     * be missing if the process was killed while creating them.
+     */
     private List<Tree> trees() throws IOException {
       List<Tree> trees = new ArrayList<>(List.of(meta.free()));
       Tree main = meta.main();
@@ -168,10 +175,10 @@ final class PageCheck implements FileCheck {
     }
 
     /**
-     * Checks a page and those below it, as far as earlier steps have not.
+     * Checks a page and its descendants, skipping what earlier steps have covered.
      *
-     * @param high the keys must be below it; null for no limit
-     * @return false if the step has stopped before their end
+     * @param high the exclusive upper bound for keys, or null for none
+     * @return false if the step stopped before finishing this subtree
      */
     private boolean walk(long number, int depth, byte[] low, byte @Nullable [] high)
         throws IOException {
@@ -198,7 +205,10 @@ final class PageCheck implements FileCheck {
       return true;
     }
 
-    /** LMDB ignores the first key of a branch, so the lower bound takes its place. */
+    /**
+     * Returns a page's keys after checking their order. LMDB ignores the first key of a branch
+     * page, so the lower bound is used instead.
+     */
     private byte[][] orderedKeys(
         ByteBuffer page, boolean leaf, byte[] low, byte @Nullable [] high) {
       byte[][] keys = new byte[PageFormat.rows(page)][];
@@ -213,7 +223,7 @@ final class PageCheck implements FileCheck {
       return keys;
     }
 
-    /** Returns a key in a form that is ordered as unsigned bytes. */
+    /** Returns a key in a form that sorts correctly as unsigned bytes. */
     private byte[] key(ByteBuffer page, int node) {
       byte[] key = storedKey(page, node);
       if (!inFreePages()) {

@@ -3,18 +3,18 @@ package io.mooring.storage.lmdb;
 import java.nio.ByteBuffer;
 
 /**
- * The pages of LMDB's data format 1, the only one that LMDB 0.9 opens. Numbers have the byte order
- * of the machine.
+ * The page layout of LMDB's data format 1, the only format that LMDB 0.9 opens. Numbers are in
+ * native byte order, and widths are in bytes.
  *
  * <pre>
- *   page:    | number 8 | pad 2 | flags 2 | lower 2 | upper 2 | offset of each node 2 | ... nodes |
- *   branch:  | child, low 4, high 2 | key bytes 2 | key |
- *   leaf:    | value bytes 4 | flags 2 | key bytes 2 | key | value, or its first own page 8 |
- *   own pages of a value: | number 8 | pad 2 | flags 2 | count 4 | value |
+ *   page:     | number 8 | pad 2 | flags 2 | lower 2 | upper 2 | node offsets 2 each | ... nodes |
+ *   branch:   | child, low 4, high 2 | key bytes 2 | key |
+ *   leaf:     | value bytes 4 | flags 2 | key bytes 2 | key | value, or its first overflow page 8 |
+ *   overflow: | number 8 | pad 2 | flags 2 | page count 4 | value |
  * </pre>
  *
- * <p>{@code lower} is the end of the offsets. The nodes, each of an even size, fill the page from
- * {@code upper} to its end.
+ * <p>{@code lower} is the end of the offset array. The nodes are padded to an even size and fill
+ * the page from {@code upper} to its end.
  */
 final class PageFormat {
 
@@ -25,7 +25,7 @@ final class PageFormat {
   static final int HEADER_BYTES = 16;
   static final int OFFSET_BYTES = Short.BYTES;
 
-  // Flags of a page.
+  // Page flags.
   static final int BRANCH = 0x01;
   static final int LEAF = 0x02;
   static final int OVERFLOW = 0x04;
@@ -35,13 +35,16 @@ final class PageFormat {
   static final int NODE_KEY_BYTES_AT = 6;
   static final int NODE_HEADER_BYTES = 8;
 
-  // Flags of a node in a leaf.
+  // Leaf node flags.
   static final int VALUE_ON_OWN_PAGES = 0x01;
   static final int VALUE_IS_TREE = 0x02;
 
   private PageFormat() {}
 
-  /** Whether the nodes of a branch or a leaf fill its space exactly, so that none is lost. */
+  /**
+   * Returns whether the nodes of a branch or leaf page exactly fill its node area, which shows that
+   * none has been lost.
+   */
   static boolean isPacked(ByteBuffer in, int pageAt, int pageBytes) {
     int lower = in.getChar(pageAt + LOWER_AT);
     int upper = in.getChar(pageAt + UPPER_AT);

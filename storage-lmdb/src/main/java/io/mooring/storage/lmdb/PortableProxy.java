@@ -9,9 +9,9 @@ import org.lmdbjava.BufferProxy;
 import org.lmdbjava.ByteBufferProxy;
 
 /**
- * Passes direct buffers to LMDB and back without access to JDK internals, for a process that was
- * started without {@code --add-opens java.base/java.nio=ALL-UNNAMED}. It creates a buffer object
- * for each row, where lmdbjava's own proxy reuses one.
+ * Passes direct buffers to and from LMDB without using JDK internals, for processes started without
+ * {@code --add-opens java.base/java.nio=ALL-UNNAMED}. It allocates a buffer object per row, whereas
+ * lmdbjava's own proxy reuses one.
  *
  * <pre>
  *   MDB_val:  | size 8 | address 8 |
@@ -23,7 +23,7 @@ final class PortableProxy extends BufferProxy<ByteBuffer> {
 
   private final MemoryIO memory = MemoryIO.getInstance();
 
-  /** The fastest proxy that this process allows. */
+  /** Returns the fastest proxy available in this process. */
   static BufferProxy<ByteBuffer> best() {
     return nioIsOpen() ? ByteBufferProxy.PROXY_OPTIMAL : new PortableProxy();
   }

@@ -12,21 +12,24 @@ import jnr.ffi.LibraryLoader;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns off the system's read-ahead for a store that has outgrown the memory. While the store fits,
- * reading ahead fills the page cache fast. Afterwards a missing page would bring up to megabytes
- * with it, which evict pages that are needed.
+ * Disables OS read-ahead once a store has outgrown the available memory. While the store fits,
+ * read-ahead fills the page cache quickly. After that, each page fault would read up to several
+ * megabytes and evict pages that are still needed.
  *
- * <p>LMDB's own flag {@code MDB_NORDAHEAD} cannot change while the store is open, so this class
- * gives the same advice for its map. Writer thread.
+ * <p>LMDB's {@code MDB_NORDAHEAD} flag cannot be changed while the store is open, so this class
+ * calls {@code madvise} on the map itself. Writer thread only.
  */
 final class ReadAheadLimit {
 
-  /** Smaller stores fit beside any member. Asking for the size of the memory slows a start. */
+  /**
+   * Smaller stores fit in memory alongside any member. For them the RAM size is not queried,
+   * because that slows down startup.
+   */
   private static final long SMALL_STORE_BYTES = 128L << 20;
 
   private static final int MADV_RANDOM = 1;
 
-  /** The C library; its binding must be able to see this interface. */
+  /** The C library. This interface must be public so that the native binding can access it. */
   public interface Libc {
     /** See madvise(2). */
     int madvise(long address, long length, int advice);
@@ -38,7 +41,7 @@ final class ReadAheadLimit {
   private long limitBytes = -1;
 
   /**
-   * @param smallBytes a store of up to this size keeps its read-ahead with any memory
+   * @param smallBytes a store of up to this size keeps read-ahead regardless of the memory size
    */
   ReadAheadLimit(Path directory, long smallBytes, LongSupplier memoryBytes) {
     this.directory = directory;
@@ -46,7 +49,10 @@ final class ReadAheadLimit {
     this.memoryBytes = memoryBytes;
   }
 
-  /** A limit by the memory of the machine, or of the container if that has less. */
+  /**
+   * Returns a limit based on the machine's RAM, or on the container's memory limit if that is
+   * lower.
+   */
   static ReadAheadLimit forMemory(Path directory) {
     return new ReadAheadLimit(
         directory,
@@ -57,7 +63,7 @@ final class ReadAheadLimit {
                 : Long.MAX_VALUE);
   }
 
-  /** Takes the size of the store after a commit. */
+  /** Called with the store's size after each commit. */
   void committed(long usedBytes) {
     if (usedBytes <= smallBytes) {
       return;

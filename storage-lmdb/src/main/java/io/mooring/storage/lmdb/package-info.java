@@ -1,13 +1,13 @@
 /**
- * The LMDB engine, named {@code lmdb}: an {@link io.mooring.api.storage.ordered.OrderedStore} over
- * one LMDB environment.
+ * The {@code lmdb} engine: an {@link io.mooring.api.storage.ordered.OrderedStore} backed by one
+ * LMDB environment. Start with {@code LmdbStore}.
  *
- * <p>The package owns the environment and its read transactions. It hides LMDB's limits from the
- * engine: keys of at most 511 bytes, one write transaction, a fixed number of readers, and native
- * crashes after close. It has no thread of its own. Every commit is synced by LMDB; the flags that
- * would skip the sync are never set.
+ * <p>This package owns the environment and its read transactions. It hides LMDB's limitations from
+ * the engine: keys of at most 511 bytes, a single write transaction, a fixed number of readers, and
+ * native crashes on use after close. It starts no threads. LMDB syncs every commit, because the
+ * flags that would skip the sync are never set.
  *
- * <p>Internal: not a supported API.
+ * <p>This package is internal and is not a supported API.
  */
 @NullMarked
 package io.mooring.storage.lmdb;
