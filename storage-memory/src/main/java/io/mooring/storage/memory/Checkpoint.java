@@ -8,16 +8,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A verified checkpoint that is not loaded.
+ * A checkpoint that has been verified but not loaded.
  *
- * @param heapBytes about what its store takes when it is loaded
+ * @param heapBytes the approximate heap size of its store once loaded
  */
 record Checkpoint(Path file, EngineState state, long heapBytes) implements TransferSource {
 
-  /** What the transfer format adds to the key and the value of a version. */
+  /** The transfer format's overhead per version, in addition to the key and value. */
   private static final int RECORD_BYTES = 45;
 
-  /** Reads a file once, and keeps nothing of it. It throws as {@link CheckpointFiles#read} does. */
+  /**
+   * Verifies and measures a file in one pass, without retaining its data. Throws the same
+   * exceptions as {@link CheckpointFiles#read}.
+   */
   static Checkpoint measure(Path file) throws IOException {
     try (TransferReader reader = TransferReader.verifying()) {
       EngineState state = CheckpointFiles.read(file, reader);

@@ -10,7 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Set;
 
 /**
- * The disk operations whose order and failures decide what a crash leaves behind. Tests replace
+ * The disk operations whose order and failures determine what survives a crash. Tests override
  * them.
  */
 class CheckpointDisk {
@@ -18,7 +18,7 @@ class CheckpointDisk {
   private static final Set<StandardOpenOption> FRESH =
       Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.READ);
 
-  /** Returns a disk that skips all syncs, for a user who has given up durability. */
+  /** Returns a disk that skips all syncs, for users who have opted out of durability. */
   static CheckpointDisk withoutSyncs() {
     return new CheckpointDisk() {
       @Override
@@ -34,7 +34,7 @@ class CheckpointDisk {
     return FileChannel.open(file, FRESH, FileModes.privateFile());
   }
 
-  /** Writes the whole buffer, also when the system writes only a part at a time. */
+  /** Writes the whole buffer, even if the OS performs partial writes. */
   void write(FileChannel channel, ByteBuffer bytes) throws IOException {
     while (bytes.hasRemaining()) {
       channel.write(bytes);

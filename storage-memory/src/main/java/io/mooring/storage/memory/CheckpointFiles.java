@@ -25,16 +25,17 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
- * The checkpoints of a directory. Each file is a transfer stream, named after its applied index.
+ * Manages the checkpoint files in a directory. Each file is a transfer stream, named after its
+ * applied index in hexadecimal.
  *
  * <pre>
  *   00000000000f4240.snapshot    complete, verified, durable
- *   00000000000f4240.tmp         being written or deleted; of no meaning, removed at start
+ *   00000000000f4240.tmp         being written or deleted; ignored, and removed at startup
  * </pre>
  *
- * <p>A file gets its final name only after its bytes are on disk and were read back successfully.
- * The two newest files are kept: if the newest is damaged, the member replays more log instead of
- * losing the store.
+ * <p>A file gets its final name only after it has been synced and successfully read back. The two
+ * newest files are kept, so that if the newest is corrupt, the member replays more of the Raft log
+ * instead of losing the store.
  */
 final class CheckpointFiles {
 
@@ -45,8 +46,8 @@ final class CheckpointFiles {
   private static final int CHUNK_BYTES = 256 << 10;
 
   /**
-   * A file grows and shrinks by this much between two syncs. The log shares the disk, and its
-   * syncs, which every put waits for, would queue behind one write or discard of the whole store.
+   * How much a file may grow or shrink between syncs. The Raft log shares the disk, and its syncs,
+   * which every put waits for, would otherwise queue behind a write or discard of the whole store.
    */
   static final int BYTES_PER_SYNC = 4 << 20;
 
@@ -71,12 +72,12 @@ final class CheckpointFiles {
     return bytesOnDisk;
   }
 
-  /** What has been written of the next file. */
+  /** Returns the number of bytes written so far to the file in progress. */
   long unfinishedBytes() {
     return unfinishedBytes;
   }
 
-  /** Removes the files of interrupted writes and deletions. */
+  /** Deletes the files left by interrupted writes and deletions. */
   void removeTemporaries() throws IOException {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + TEMPORARY)) {
       for (Path file : files) {
@@ -85,7 +86,7 @@ final class CheckpointFiles {
     }
   }
 
-  /** The complete files, newest first. */
+  /** Returns the complete checkpoint files, newest first. */
   List<Path> list() throws IOException {
     List<Path> found = new ArrayList<>();
     long bytes = 0;
@@ -102,7 +103,7 @@ final class CheckpointFiles {
     return found;
   }
 
-  /** Writes the content of an engine snapshot. When the call returns, the file survives a crash. */
+  /** Writes an engine snapshot to a checkpoint file, which is durable when this method returns. */
   void write(Snapshot snapshot) throws IOException {
     String index = HexFormat.of().toHexDigits(snapshot.state().appliedIndex());
     Path temporary = directory.resolve(index + TEMPORARY);
@@ -138,13 +139,13 @@ final class CheckpointFiles {
    * Reads a whole file.
    *
    * @return the state that the file contains
-   * @throws EngineException if the file is damaged; the message names the file
+   * @throws EngineException if the file is corrupt; the message names the file
    */
   static EngineState read(Path file, TransferReader into) throws IOException {
     return read(file, into, chunk -> {});
   }
 
-  /** Reads a whole file, and also passes on each chunk that the reader has accepted. */
+  /** Reads a whole file, and also passes each chunk that the reader accepts to {@code also}. */
   static EngineState read(Path file, TransferReader into, TransferSource.Receiver also)
       throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
@@ -168,10 +169,10 @@ final class CheckpointFiles {
   }
 
   /**
-   * Begins to check the file of an applied index, one chunk in each step.
+   * Starts a check of the file for an applied index, which verifies one chunk per step.
    *
-   * @param superseded whether a newer file is durable or on its way, so that this one may be
-   *     deleted
+   * @param superseded whether a newer file is durable or being written, in which case this one may
+   *     be deleted
    */
   FileCheck check(long appliedIndex, BooleanSupplier superseded) {
     Path file = directory.resolve(HexFormat.of().toHexDigits(appliedIndex) + SUFFIX);
@@ -187,7 +188,7 @@ final class CheckpointFiles {
           return !verifier.complete();
         } catch (IOException | EngineException e) {
           if (superseded.getAsBoolean()) {
-            return false; // the newer one is read back when it is written
+            return false; // the newer file is verified as it is written
           }
           throw naming(file, e);
         }
@@ -241,7 +242,7 @@ final class CheckpointFiles {
       FileOps.delete(file);
       return;
     }
-    // A crash must not leave a shortened file under the name of a complete one.
+    // Rename first, so that a crash cannot leave a truncated file under the name of a complete one.
     Path temporary = directory.resolve(file.getFileName().toString().replace(SUFFIX, TEMPORARY));
     disk.rename(file, temporary);
     disk.forceDirectory(directory);
@@ -254,7 +255,10 @@ final class CheckpointFiles {
     FileOps.delete(temporary);
   }
 
-  /** Whether a file is writable and known to have no other name, as in a copy by hard links. */
+  /**
+   * Whether a file is writable and known to have no other links to it, such as those from a
+   * hard-linked copy of the directory.
+   */
   private static boolean mayTruncate(Path file) throws IOException {
     return Files.isWritable(file) && !Files.isSymbolicLink(file) && FileOps.hasOneName(file);
   }

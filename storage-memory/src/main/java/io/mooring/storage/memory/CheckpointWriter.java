@@ -9,15 +9,15 @@ import java.nio.file.FileSystemException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes checkpoints on its own thread, one at a time, always from the newest root. Commits request
- * a file when the log has become long; {@code sync} requests one too.
+ * Writes checkpoints on a dedicated thread, one at a time and always from the newest root. A commit
+ * requests a checkpoint when the Raft log has grown long, and {@code sync} also requests one.
  *
- * <p>The first fault is final. After a failed fsync the content of the disk is unknown, so the
- * writer reports the fault to the engine and never tries again.
+ * <p>The first failure is permanent. The disk's contents are unknown after a failed fsync, so the
+ * writer reports the failure to the engine and never retries.
  */
 final class CheckpointWriter {
 
-  /** Position of the newest complete file. */
+  /** The position of the newest complete file. */
   record Durable(long appliedIndex, long loggedBytes) {}
 
   private final MemoryEngine engine;
@@ -31,7 +31,7 @@ final class CheckpointWriter {
   private boolean stopping;
   private volatile Durable durable = new Durable(0, 0);
 
-  /** Applied index of the file before the newest one; 0 until there is one. */
+  /** Applied index of the second-newest file, or 0 until there is one. */
   private volatile long olderIndex;
 
   private volatile @Nullable EngineException failure;
@@ -47,7 +47,7 @@ final class CheckpointWriter {
   /**
    * Starts the thread.
    *
-   * @param opened position of the file from which the engine was loaded
+   * @param opened the position of the file from which the engine was loaded
    */
   void start(Durable opened) {
     durable = opened;
@@ -58,7 +58,10 @@ final class CheckpointWriter {
     return durable;
   }
 
-  /** Applied index of the second newest file, which replaces a damaged newest one. */
+  /**
+   * Returns the applied index of the second-newest file, which is the fallback if the newest is
+   * corrupt.
+   */
   long olderIndex() {
     return olderIndex;
   }
@@ -67,12 +70,12 @@ final class CheckpointWriter {
     return failure;
   }
 
-  /** Whether a file is being written or was requested. */
+  /** Whether a checkpoint has been requested or is being written. */
   boolean busy() {
     return busy;
   }
 
-  /** Requests a file with at least this applied index. */
+  /** Requests a checkpoint with at least this applied index. */
   void request(long appliedIndex) {
     synchronized (lock) {
       if (appliedIndex > wantedIndex) {
@@ -84,8 +87,8 @@ final class CheckpointWriter {
   }
 
   /**
-   * Waits for a file with at least this applied index. Throws the fault of the writer if there is
-   * one.
+   * Blocks until there is a checkpoint with at least this applied index. Throws the writer's
+   * failure, if any.
    */
   void await(long appliedIndex) {
     boolean interrupted = false;
@@ -94,7 +97,7 @@ final class CheckpointWriter {
         try {
           lock.wait();
         } catch (InterruptedException e) {
-          interrupted = true; // the apply thread must not end here
+          interrupted = true; // an interrupt must not abort the apply thread here
         }
       }
     }
@@ -107,7 +110,7 @@ final class CheckpointWriter {
     }
   }
 
-  /** Stops the thread after the current file. */
+  /** Stops the thread once it has finished the current file. */
   void stop() {
     synchronized (lock) {
       stopping = true;
@@ -124,13 +127,14 @@ final class CheckpointWriter {
     } catch (EngineException e) {
       fail(e);
     } catch (IOException e) {
-      // Some I/O exceptions have no message except a file name; their class says what happened.
+      // For some I/O exceptions the message is just a file name, and only the class says what
+      // happened.
       boolean withoutReason = e instanceof FileSystemException named && named.getReason() == null;
       String why = withoutReason ? e.toString() : e.getMessage();
       fail(
           new EngineException(
               Kind.IO, "cannot write a snapshot file in " + files.directory() + ": " + why, e));
-    } catch (Throwable e) { // any fault must be reported before the thread ends
+    } catch (Throwable e) { // every failure must be reported before the thread exits
       fail(new EngineException(Kind.IO, "snapshot writer failed: " + e, e));
     }
   }
@@ -161,7 +165,9 @@ final class CheckpointWriter {
     listener.durable(written.appliedIndex);
   }
 
-  /** Reports a fault of the engine, unless it has one already. Any thread. */
+  /**
+   * Reports an engine failure, unless one has already been reported. May be called on any thread.
+   */
   void fail(EngineException cause) {
     synchronized (lock) {
       if (failure != null) {

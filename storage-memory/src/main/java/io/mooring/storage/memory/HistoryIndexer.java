@@ -6,8 +6,8 @@ import io.mooring.api.storage.tree.TreeEditor;
 import java.util.Arrays;
 
 /**
- * Links the changes of a loaded checkpoint and enters them into the trees, in key order. In the
- * file's order, which is by revision, each search of a large tree would miss the processor's cache.
+ * Links the changes of a loaded checkpoint and inserts them into the trees in key order. In the
+ * file's order, which is by revision, every search of a large tree would miss the CPU cache.
  */
 final class HistoryIndexer {
 
@@ -16,9 +16,9 @@ final class HistoryIndexer {
   /**
    * Indexes all changes.
    *
-   * @param history rows without links
-   * @param live contains the versions from before the history
-   * @param dead empty
+   * @param history the rows, not yet linked
+   * @param live initially contains the versions that precede the history
+   * @param dead initially empty
    */
   static void index(
       ChangeWindow<LinkedRow> history, TreeEditor<LinkedRow> live, TreeEditor<LinkedRow> dead) {

@@ -7,21 +7,22 @@ import io.mooring.api.storage.heap.RowChecksum;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One change of one key, linked to the previous change of the key. Everything except the links is
+ * One change to one key, linked to the key's previous change. Everything except the links is
  * immutable.
  *
- * <p>Besides {@code previous}, each row has a link {@code jump} to an older row, so that a chain of
- * n rows is searched in O(log n) steps (the skew-binary scheme of Myers' "applicative random-access
- * stack"). Reading an old version of a key with 10,000 versions takes about twenty steps.
+ * <p>In addition to {@code previous}, each row has a {@code jump} link to an older row, so a chain
+ * of n rows can be searched in O(log n) steps (the skew-binary scheme from Myers' "applicative
+ * random-access stack"). Reading an old version of a key with 10,000 versions takes about twenty
+ * steps.
  *
  * <pre>
  *   age        0 ← 1 ← 2 ← 3 ← 4 ← 5 ← 6      previous
  *   jumps to   0   0   1   ... : the two latest jumps of equal length are joined into one
  * </pre>
  *
- * <p>Compaction cuts both links of a row when no reader can need the older rows. A row above that
- * point may still reach one older row through its jump. There are few such rows in a chain, and
- * they are released when a later compaction reaches the row that refers to them.
+ * <p>Compaction clears both links of a row once no reader can need the older rows. A newer row may
+ * still retain one older row through its jump link. A chain has few such retained rows, and each is
+ * released when a later compaction reaches the row that refers to it.
  */
 final class LinkedRow extends HeapRow {
 
@@ -29,7 +30,7 @@ final class LinkedRow extends HeapRow {
 
   final byte[] payload;
 
-  /** Takes the four bytes that would pad the object. */
+  /** Uses no extra memory, because it occupies four bytes that would otherwise be padding. */
   private final int checksum;
 
   private @Nullable LinkedRow previous;
@@ -54,12 +55,12 @@ final class LinkedRow extends HeapRow {
     return new LinkedRow(at, key, 0, 0, 0, NO_BYTES);
   }
 
-  /** The bytes of this row in {@code EngineState.logicalBytes()}. */
+  /** Returns how much this row counts toward {@code EngineState.logicalBytes()}. */
   long logicalBytes() {
     return key.length + (long) payload.length;
   }
 
-  /** Whether key and payload are still those of the write. */
+  /** Whether the key and payload still match the checksum computed when they were written. */
   boolean isIntact() {
     return RowChecksum.of(key, payload) == checksum;
   }
@@ -69,7 +70,7 @@ final class LinkedRow extends HeapRow {
         key, createRevision, main, sub, version, leaseId, withPayload ? payload : null);
   }
 
-  /** Links this row, which is not published yet, to the newest row of its key. */
+  /** Links this row, which must not be published yet, to the newest row of its key. */
   void link(LinkedRow newest) {
     previous = newest;
     age = newest.age + 1;
@@ -83,7 +84,7 @@ final class LinkedRow extends HeapRow {
   }
 
   /**
-   * Cuts the links to all older rows.
+   * Clears the links to all older rows.
    *
    * @return the previous row, or null
    */
@@ -95,10 +96,10 @@ final class LinkedRow extends HeapRow {
   }
 
   /**
-   * The version of a key at a revision.
+   * Returns a key's version at a revision.
    *
-   * @param newest the newest row of the key
-   * @return null when the key did not exist at that revision
+   * @param newest the key's newest row
+   * @return null if the key did not exist at that revision
    */
   static @Nullable LinkedRow aliveAt(@Nullable LinkedRow newest, long atRevision) {
     LinkedRow row = newest;

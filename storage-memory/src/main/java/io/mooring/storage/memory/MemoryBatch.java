@@ -17,8 +17,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write batch of the apply thread. It edits copies of the current root's trees and publishes
- * them as the next root.
+ * The apply thread's write batch. It edits copies of the current root's trees and publishes them as
+ * the next root.
  */
 final class MemoryBatch extends MemoryReader implements WriteBatch {
 
@@ -121,15 +121,15 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
   }
 
   /**
-   * Whether a transfer is being loaded, which means that no log entry was applied to this store
-   * yet. A load may use several batches, and it may contain the tombstone of a key whose last
+   * Whether a transfer is being loaded, which means that no log entry has been applied to this
+   * store yet. A load may span several batches, and may contain a tombstone for a key whose last
    * version was compacted.
    */
   private boolean loading() {
     return base.state().appliedIndex() == 0;
   }
 
-  /** Revision of the last change loaded so far. */
+  /** Returns the revision of the last change loaded so far. */
   private static Revision newestLoaded(ChangeWindow<LinkedRow> history) {
     if (history.size() == 0) {
       return BEFORE_ALL;
@@ -163,8 +163,9 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
   }
 
   /**
-   * Every load and every replay passes here. A delete is not refused, since it leads to space. So
-   * tombstones do not count against the limit, or a store that was emptied would not load again.
+   * Enforces the heap limit, including during every load and replay. Deletes are not rejected,
+   * because they eventually free space. Tombstones therefore do not count toward the limit;
+   * otherwise a store that had been emptied could fail to load.
    */
   private void checkHeap() {
     Root.HeapUse heap = heapUse();

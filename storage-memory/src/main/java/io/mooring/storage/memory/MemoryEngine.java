@@ -24,23 +24,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An engine that keeps the whole store in persistent trees on the heap. A commit creates a new
- * {@link Root}. A snapshot is a reference to a root, so it costs nothing. After a crash, the newest
- * checkpoint has most of the store and the log has the rest.
+ * An engine that keeps the whole store in persistent trees on the heap. Each commit creates a new
+ * {@link Root}, and a snapshot is just a reference to a root, so it costs nothing. After a crash,
+ * most of the store is restored from the newest checkpoint and the rest from the Raft log.
  */
 final class MemoryEngine implements MvccEngine {
 
   static final String NAME = "memory";
 
-  /**
-   * A store up to this size is written to a checkpoint when it closes, which takes about a fifth of
-   * a second.
-   */
+  /** A store of up to this size is checkpointed on close, which takes about 200 ms. */
   private static final long CLOSE_WRITES_BYTES = 64L << 20;
 
   /**
-   * Above one part in so many of the heap, each batch first reclaims a part of what compaction has
-   * freed.
+   * Once the store exceeds the heap size divided by this number, each batch first reclaims some of
+   * what compaction has freed.
    */
   private static final int PRESSURE_HEAP_PART = 5;
 
@@ -68,8 +65,8 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Loads the newest checkpoint of a directory, or an older one when the newest is damaged. The
-   * caller must check from the applied index whether its log reaches back far enough.
+   * Loads the newest checkpoint in a directory, or an older one if the newest is corrupt. The
+   * caller must use the applied index to check that the Raft log reaches back far enough.
    */
   static MemoryEngine open(EngineConfig config, CheckpointDisk disk) {
     CheckpointFiles files = new CheckpointFiles(config.directory(), disk);
@@ -81,7 +78,7 @@ final class MemoryEngine implements MvccEngine {
     return loadNewest(config, files);
   }
 
-  /** Like {@link #open}, but changes no file unless the engine gets a commit. */
+  /** Like {@link #open}, but modifies no file unless a batch is committed. */
   static MemoryEngine openReadOnly(EngineConfig config) {
     return loadNewest(config, new CheckpointFiles(config.directory(), new CheckpointDisk()));
   }
@@ -99,7 +96,7 @@ final class MemoryEngine implements MvccEngine {
         try {
           return load(config, files, file);
         } catch (EngineException e) {
-          if (e.kind() == Kind.FULL) { // the load knows only the size that it has reached
+          if (e.kind() == Kind.FULL) { // the failed load knows only how far it got
             throw HeapLimit.PROCESS.exceededBy(
                 Math.max(HeapLimit.PROCESS.maxBytes(), Checkpoint.measure(file).heapBytes()));
           }
@@ -122,8 +119,8 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Loads one file into a new engine. If the file is damaged, the engine is dropped; it has not
-   * started any thread yet.
+   * Loads one file into a new engine. If the file is corrupt, the engine is simply discarded, since
+   * it has not started any threads yet.
    */
   private static MemoryEngine load(EngineConfig config, CheckpointFiles files, Path file)
       throws IOException {
@@ -167,7 +164,8 @@ final class MemoryEngine implements MvccEngine {
       throw new IllegalStateException("a batch is open already");
     }
     if (!opening && heapUsed(root) > config.heapBytes() / PRESSURE_HEAP_PART) {
-      // A log replay applies batches faster than maintain() is called in between.
+      // During log replay, batches are applied faster than the maintain() calls between them can
+      // keep up.
       maintain();
     }
     batchOpen = true;
@@ -175,8 +173,9 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Whether a checkpoint is being loaded. Nothing reads the store meanwhile, so its changes enter
-   * the trees only with the last commit, the first that has an applied index.
+   * Whether a checkpoint is being loaded. Nothing reads the store during the load, so the changes
+   * are inserted into the trees only by the final commit, which is the first with a nonzero applied
+   * index.
    */
   boolean isOpening() {
     return opening;
@@ -194,9 +193,10 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Limits the log that a restart must replay, which is everything since the newest checkpoint. The
-   * log may grow to the size of the store, so that a large store is not written out for every few
-   * megabytes of changes. At twice that size the commit waits for the checkpoint writer.
+   * Limits how much of the Raft log a restart must replay, which is everything since the newest
+   * checkpoint. The log may grow to the size of the store, so that a large store is not rewritten
+   * for every few megabytes of changes. At twice that size, the commit waits for the checkpoint
+   * writer.
    */
   private void limitLog(Root next) {
     if (next.state().appliedIndex() == 0) {
@@ -228,8 +228,9 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Enters the epoch of the newest root. The second check closes a race: the epoch may end, without
-   * readers, between reading the root and entering it. It is no longer the current epoch then.
+   * Enters the epoch of the newest root. The second check closes a race: between reading the root
+   * and entering its epoch, that epoch may end with no readers. In that case it is no longer the
+   * current epoch, and the loop retries.
    */
   private Root enter() {
     while (true) {
@@ -251,7 +252,7 @@ final class MemoryEngine implements MvccEngine {
   @Override
   public Peek peek(byte[] key, long atRevision) {
     Root seen = root;
-    checkOpen(); // afterwards, since a closed engine has an empty root
+    checkOpen(); // after reading the root, since close() empties it
     if (atRevision < seen.state().compactRevision()) {
       return Peek.UNKNOWN;
     }
@@ -317,7 +318,10 @@ final class MemoryEngine implements MvccEngine {
     writer.await(applied);
   }
 
-  /** A new file of less data replaces an older one, and the log before it is not needed. */
+  /**
+   * Writes a checkpoint. The new, smaller file replaces an older one, and the Raft log before it is
+   * no longer needed.
+   */
   @Override
   public void releaseSpace(long freeBytes) {
     if (root.state().logicalBytes() < freeBytes / 2) {
@@ -325,7 +329,7 @@ final class MemoryEngine implements MvccEngine {
     }
   }
 
-  /** Checks the file from which a start would load the store. */
+  /** Checks the file from which the store would be loaded at startup. */
   @Override
   public FileCheck checkFiles() {
     long index = durableIndex();
@@ -354,7 +358,10 @@ final class MemoryEngine implements MvccEngine {
     return root.heap().bytes(root.state().logicalBytes());
   }
 
-  /** Stops the engine, and throws its fault, if a row has changed since its write. Any thread. */
+  /**
+   * Stops the engine and throws if a row has been corrupted in memory since it was written. May be
+   * called on any thread.
+   */
   void verify(LinkedRow row) {
     if (!row.isIntact()) {
       EngineException fault = RowChecksum.mismatch(row);
@@ -379,9 +386,9 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Closes without waiting for open snapshots: they only hold heap memory, and all further calls on
-   * them fail. A small store is written to a checkpoint. For a large store that would delay the
-   * stop of the member, so its newest commits remain only in the log, whose length is limited.
+   * Closes the engine without waiting for open snapshots, which hold only heap memory and fail all
+   * further calls. A small store is written to a checkpoint. Checkpointing a large store would
+   * delay shutdown, so its newest commits remain only in the Raft log, whose length is bounded.
    */
   @Override
   public void close() {
@@ -398,7 +405,7 @@ final class MemoryEngine implements MvccEngine {
     } finally {
       closed = true;
       writer.stop();
-      root = Root.empty(root.state()); // an old view may keep this engine for long
+      root = Root.empty(root.state()); // an old view may keep this engine reachable
     }
   }
 }

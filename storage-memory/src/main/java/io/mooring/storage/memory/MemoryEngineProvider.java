@@ -10,10 +10,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Opens the memory engine. */
+/** Provides the {@code memory} engine. */
 public final class MemoryEngineProvider implements EngineProvider, TransferSource.Provider {
 
-  /** For {@link java.util.ServiceLoader}. */
+  /** Creates the provider. Called by {@link java.util.ServiceLoader}. */
   public MemoryEngineProvider() {}
 
   @Override
@@ -42,7 +42,7 @@ public final class MemoryEngineProvider implements EngineProvider, TransferSourc
     return MemoryEngine.openReadOnly(config);
   }
 
-  /** Whatever is wrong with the files is left to {@link #open}, which reports it. */
+  /** Ignores any problems with the files and leaves them for {@link #open} to report. */
   @Override
   public @Nullable TransferSource oversizedStore(EngineConfig config) {
     try {

@@ -14,15 +14,18 @@ import io.mooring.api.storage.tree.TreeReader;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Reads from trees. Snapshots read frozen trees; a batch reads the trees that it is editing. */
+/**
+ * Implements reads on the trees. A snapshot reads frozen trees, and a batch reads the trees that it
+ * is editing.
+ */
 abstract class MemoryReader implements VersionReader {
 
-  /** Throws when this reader is closed. */
+  /** Throws if this reader is closed. */
   abstract void checkOpen();
 
   abstract MemoryEngine engine();
 
-  /** The highest main revision that this reader can return. */
+  /** Returns the highest main revision that this reader can see. */
   abstract long newestMain();
 
   abstract TreeReader<LinkedRow> live();
@@ -42,7 +45,7 @@ abstract class MemoryReader implements VersionReader {
     }
     LinkedRow found = LinkedRow.aliveAt(newest, atRevision);
     if (found != null && withPayload && this instanceof WriteBatch) {
-      engine().verify(found); // a write may copy the value, or depend on it
+      engine().verify(found); // a write may copy the value or depend on it
     }
     return found == null ? null : found.toVersion(withPayload);
   }
@@ -63,7 +66,7 @@ abstract class MemoryReader implements VersionReader {
     if (atRevision >= newestMain()) {
       return count;
     }
-    // Undo the later creations and deletions, unless walking the keys is less work.
+    // Undo the later creations and deletions, unless scanning the keys is cheaper.
     ChangeWindow<LinkedRow> history = history();
     int first = history.lowerBound(atRevision + 1, 0);
     if (history.size() - first > count) {

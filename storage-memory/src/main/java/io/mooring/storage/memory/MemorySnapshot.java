@@ -8,14 +8,14 @@ import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.tree.TreeReader;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A read view of one root. It stays a reader of the root's epoch until it is closed. */
+/** A read view of one root. It counts as a reader of the root's epoch until it is closed. */
 final class MemorySnapshot extends MemoryReader implements Snapshot {
 
   private final MemoryEngine engine;
   private final Root root;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /** The caller has entered the epoch of the root; closing the snapshot leaves it. */
+  /** The caller must have entered the root's epoch. Closing the snapshot leaves it. */
   MemorySnapshot(MemoryEngine engine, Root root) {
     this.engine = engine;
     this.root = root;

@@ -9,19 +9,20 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes from the heap what compaction has freed, in slices, on the apply thread.
+ * Removes compacted versions from the heap. It works in slices on the apply thread.
  *
- * <p>A pass up to revision F visits the changes of the history up to F. Each of them makes the
- * previous change of its key unreadable at F and above, so its link to that change is cut. A
- * tombstone below F is removed completely; a tombstone at F stays, because watchers can still read
- * F. The change itself stays reachable from the tree while it is the newest of its key at F. So the
- * cost depends on the number of compacted changes, not on the number of keys.
+ * <p>A pass to revision F visits the changes in the history up to F. Each of them makes its key's
+ * previous change unreadable at F and above, so the link to that previous change is cleared. A
+ * tombstone below F is removed entirely, but a tombstone at F is kept, because watchers can still
+ * read F. The visited change itself stays reachable from the tree as long as it is its key's newest
+ * change at F. The cost therefore depends on the number of compacted changes, not on the number of
+ * keys.
  *
- * <p>F never passes the compact revision of an open snapshot, nor a pin.
+ * <p>F never exceeds a pin or the compact revision of an open snapshot.
  */
 final class Reclaimer {
 
-  /** Takes a few milliseconds even if each row is a cache miss. */
+  /** A slice takes a few milliseconds even if every row is a cache miss. */
   private static final int SLICE_ROWS = 8_192;
 
   private static final long NO_PASS = -1;
@@ -58,12 +59,12 @@ final class Reclaimer {
     return reclaimedRevision;
   }
 
-  /** Versions removed since the start, tombstones included. */
+  /** Returns the number of versions removed since startup, including tombstones. */
   long removedVersions() {
     return removedVersions;
   }
 
-  /** Called when a root of a newer epoch was published. */
+  /** Called after a root with a newer epoch has been published. */
   void epochEnded(ReaderEpoch epoch) {
     oldEpochs.add(epoch);
   }
@@ -73,7 +74,7 @@ final class Reclaimer {
    *
    * @return the root to publish next, or null when there was nothing to do
    */
-  @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
+  @SuppressWarnings("NonAtomicVolatileUpdate") // only one thread writes
   @Nullable Root slice(Root root) {
     if (passRevision == NO_PASS) {
       long floor = floor(root);
@@ -132,12 +133,12 @@ final class Reclaimer {
         root.epoch());
   }
 
-  /** Whether there is anything to reclaim. */
+  /** Whether there is anything left to reclaim. */
   boolean waiting(Root root) {
     return passRevision != NO_PASS || floor(root) > reclaimedRevision;
   }
 
-  /** The lowest revision that any reader, snapshot or pin may still need. */
+  /** Returns the lowest revision that any reader, snapshot or pin may still need. */
   private long floor(Root root) {
     while (!oldEpochs.isEmpty() && !oldEpochs.peek().hasReaders()) {
       oldEpochs.remove();

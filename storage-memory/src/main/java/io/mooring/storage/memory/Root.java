@@ -10,19 +10,19 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The whole store after one commit. It is immutable except for the links between rows. Only the
- * reclaimer cuts links, and only where no reader of the root's epoch can follow them.
+ * The whole store as of one commit. It is immutable except for the links between rows. Only the
+ * reclaimer clears links, and only where no reader of the root's epoch can follow them.
  *
- * @param live newest row of each existing key
- * @param dead tombstone of each deleted key, as long as the history needs it. It is a separate
- *     tree, so a list of existing keys never meets a deleted one
+ * @param live the newest row of each existing key
+ * @param dead the tombstone of each deleted key, for as long as the history needs it. This is a
+ *     separate tree so that listing existing keys never has to skip deleted ones
  * @param history all changes since the reclaimed revision
- * @param heap heap use of all of this
- * @param loggedBytes bytes that commits have added since the engine was opened
- * @param tables the small tables, by {@link Table#id()}
- * @param epoch shared by all roots with the same compact revision, which is its number. A reader of
- *     older versions is counted here meanwhile, and the reclaimer removes nothing at or above the
- *     compact revision of an epoch with readers
+ * @param heap the heap usage of the whole store
+ * @param loggedBytes the bytes that commits have added since the engine was opened
+ * @param tables the small tables, indexed by {@link Table#id()}
+ * @param epoch shared by all roots with the same compact revision, which is also the epoch's
+ *     number. Readers of older versions are counted in it, and the reclaimer removes nothing at or
+ *     above the compact revision of an epoch that has readers
  */
 record Root(
     EngineState state,
@@ -50,28 +50,31 @@ record Root(
   }
 
   /**
-   * The heap that a store uses, updated with each change. A row takes about 140 bytes in addition
-   * to its key and value: 72 for the row itself, 32 for the headers of both arrays, the rest for
-   * tree and history. A later version of the same key takes less, because it shares the key.
+   * A store's heap usage, updated with every change. A row takes about 140 bytes in addition to its
+   * key and value: 72 for the row itself, 32 for the two array headers, and the rest for the tree
+   * and history. Later versions of the same key take less, because they share the key.
    *
-   * @param rows number of changes that are kept
-   * @param tableRows number of rows in the small tables
-   * @param tableBytes keys and values of those rows
-   * @param tombstones how many of the rows are tombstones
-   * @param tombstoneKeyBytes their keys
+   * @param rows the number of retained changes
+   * @param tableRows the number of rows in the small tables
+   * @param tableBytes the total size of those rows' keys and values
+   * @param tombstones how many of {@code rows} are tombstones
+   * @param tombstoneKeyBytes the total size of the tombstones' keys
    */
   record HeapUse(
       long rows, long tableRows, long tableBytes, long tombstones, long tombstoneKeyBytes) {
 
     static final HeapUse NONE = new HeapUse(0, 0, 0, 0, 0);
 
-    /** A tombstone has no value, and takes the place of its key in the trees. */
+    /**
+     * A tombstone is smaller than other rows: it has no value, and it takes over its key's place in
+     * the trees.
+     */
     private static final long TOMBSTONE_BYTES = 112;
 
     /**
-     * The heap use of the whole store.
+     * Returns the heap usage of the whole store.
      *
-     * @param logicalBytes size of all keys and values
+     * @param logicalBytes the total size of all keys and values
      */
     long bytes(long logicalBytes) {
       return bytesWithoutTombstones(logicalBytes)

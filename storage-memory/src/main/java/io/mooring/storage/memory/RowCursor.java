@@ -20,7 +20,7 @@ abstract class RowCursor implements ChangeCursor {
     this.reader = reader;
   }
 
-  /** The next row, or null at the end. Not called again after that. */
+  /** Returns the next row, or null at the end. It is not called again after returning null. */
   abstract @Nullable LinkedRow advance();
 
   @Override
@@ -75,7 +75,10 @@ abstract class RowCursor implements ChangeCursor {
     return row().leaseId;
   }
 
-  /** Checkpoints, backups, snapshots and verifications all read their values here. */
+  /**
+   * Verifies the row's checksum. Checkpoints, backups, Raft snapshots and verification all read
+   * values through this method.
+   */
   @Override
   public final ByteBuffer payload() {
     LinkedRow current = row();
@@ -94,7 +97,7 @@ abstract class RowCursor implements ChangeCursor {
     ended = true;
   }
 
-  /** The newest version of each existing key. */
+  /** Iterates over the newest version of each existing key. */
   static final class Newest extends RowCursor {
     private final TreeCursor<LinkedRow> live;
 
@@ -110,8 +113,8 @@ abstract class RowCursor implements ChangeCursor {
   }
 
   /**
-   * The versions at an older revision: a merge of the existing and the deleted keys, where each key
-   * is followed back to that revision.
+   * Iterates over the versions at an older revision, by merging the existing and deleted keys and
+   * following each key back to that revision.
    */
   static final class Past extends RowCursor {
     private final TreeCursor<LinkedRow> live;
@@ -153,7 +156,7 @@ abstract class RowCursor implements ChangeCursor {
     }
   }
 
-  /** Changes in revision order. */
+  /** Iterates over changes in revision order. */
   static final class Changes extends RowCursor {
     private static final int PREFETCH_ROWS = 16;
     private static final int PREFETCH_PAYLOAD_BYTES = 1024;
@@ -163,7 +166,7 @@ abstract class RowCursor implements ChangeCursor {
     private final long toMain;
     private int position;
 
-    /** Only written, so that the compiler does not remove the prefetch. */
+    /** Never read. It keeps the JIT compiler from eliminating the prefetch. */
     @SuppressWarnings("unused")
     private int prefetched;
 
