@@ -9,16 +9,19 @@ import java.nio.file.Path;
 import org.rocksdb.DBOptions;
 
 /**
- * Keeps RocksDB from replaying the write-ahead logs that earlier releases have written. They were
- * never synced. After a power loss one may end at a commit while the next goes on, and RocksDB then
- * recovers a state with a gap, or refuses the store. No commit in them was reported as durable, so
- * the member's log has them all.
+ * Keeps RocksDB from replaying the write-ahead logs that earlier releases wrote. Those logs were
+ * never synced. After a power loss, one log may end early at a commit boundary while the next one
+ * continues, and RocksDB then either recovers a state with a gap or fails to open the store. No
+ * commit in them was reported as durable, so the Raft log contains them all.
  */
 final class EarlierLogs {
 
   private EarlierLogs() {}
 
-  /** Deletes them. RocksDB creates an empty one at each opening, and removes that itself. */
+  /**
+   * Deletes the nonempty logs. RocksDB creates an empty log on every open, and removes that one
+   * itself.
+   */
   static void delete(Path directory) throws IOException {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "[0-9]*.log")) {
       for (Path file : files) {
@@ -29,7 +32,9 @@ final class EarlierLogs {
     }
   }
 
-  /** Hides them from a read-only opening, which then looks for logs in the directory above. */
+  /**
+   * Hides the logs from a read-only open, by making RocksDB look for them in the parent directory.
+   */
   static void hide(DBOptions options, NativePath path) {
     options.setWalDir(path.name() + File.separator + "..");
   }

@@ -20,57 +20,65 @@ import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 
 /**
- * Removes deleted rows from the files while little is written. RocksDB itself compacts only when
- * new rows arrive. Until then deleted rows keep their space, and each list steps over their
- * tombstones.
+ * Purges deleted rows from the table files while the write rate is low. RocksDB itself compacts
+ * only when new rows arrive. Until then, deleted rows take up space and every range scan has to
+ * skip their tombstones.
  *
- * <p>Two things call for a compaction, and each pays for what it rewrites:
+ * <p>There are two triggers, and each requires the benefit to justify the rewrite:
  *
  * <ul>
- *   <li>The engine has reclaimed history that is a good part of the files, or of the free space.
- *       All files are rewritten.
- *   <li>Many rows were deleted in a range of keys that is small for their number. The files of that
- *       range are rewritten.
+ *   <li>The engine has reclaimed an amount of history that is a sizable fraction of the files or of
+ *       the free disk space. All files are rewritten.
+ *   <li>Many rows were deleted from a key range that is small relative to their number. The files
+ *       in that range are rewritten.
  * </ul>
  *
- * <p>One thread calls {@link #poll} and {@link #compactNow}.
+ * <p>{@link #poll} and {@link #compactNow} are called on a single thread.
  */
 final class FileCompactor implements AutoCloseable {
 
-  /** A store is quiet after so many polls in a row, each with fewer than {@link #QUIET_BYTES}. */
+  /**
+   * A store is quiet after this many consecutive polls that each saw fewer than {@link
+   * #QUIET_BYTES} written.
+   */
   static final int QUIET_POLLS = 3;
 
   private static final long QUIET_BYTES = 256 << 10;
 
-  /** After a compaction the store rests so many times as long. */
+  /** The pause after a compaction, as a multiple of the compaction's duration. */
   private static final int REST_FACTOR = 9;
 
   private static final long MIN_RECLAIMED_BYTES = 1 << 20;
   private static final int FILES_PART = 8;
   private static final int FREE_SPACE_PART = 2;
 
-  /** A list steps over fewer tombstones in a fraction of a millisecond. */
+  /** A range scan skips fewer tombstones than this in a fraction of a millisecond. */
   static final int MIN_TOMBSTONES = 1_000;
 
   private static final long REWRITTEN_BYTES_PER_TOMBSTONE = 4 << 10;
 
-  /** The files have each live version up to twice, and a step of a compaction writes it again. */
+  /**
+   * The files contain up to two copies of each live version, and a compaction step writes them
+   * again.
+   */
   private static final int SPACE_PER_LIVE_BYTE = 4;
 
-  /** The one row of the default column family: {@link #compactedAtBytes}. */
+  /**
+   * The key of the only row in the default column family, which stores {@link #compactedAtBytes}.
+   */
   private static final byte[] COMPACTED_AT = "compacted-at".getBytes(StandardCharsets.US_ASCII);
 
   /**
-   * The figures from which the compactor decides. Any thread may ask for them.
+   * The inputs to the compactor's decisions. The suppliers may be called on any thread.
    *
-   * @param liveBytes the engine's logical bytes
-   * @param reclaimedBytes logical bytes that the engine has removed in the whole life of the store
-   * @param freeBytes of the disk
+   * @param liveBytes the engine's logical size
+   * @param reclaimedBytes the logical bytes that the engine has removed over the store's lifetime
+   * @param freeBytes the free disk space
    */
   record Usage(LongSupplier liveBytes, LongSupplier reclaimedBytes, LongSupplier freeBytes) {}
 
-  /** Rows that were deleted one by one, and the first and the last of their keys. */
-  @SuppressWarnings("ArrayRecordComponent") // frozen, and never compared
+  /** The number of individually deleted rows, and the lowest and highest of their keys. */
+  @SuppressWarnings("ArrayRecordComponent") // never modified or compared
   record Tombstones(long count, byte[] first, byte[] last) {
 
     Tombstones plus(Tombstones other) {
@@ -84,18 +92,24 @@ final class FileCompactor implements AutoCloseable {
   private final RocksStore store;
   private final RocksDB db;
 
-  /** A file that only moves to the last level would keep its tombstones unless that is forced. */
+  /**
+   * Forces bottommost compaction, because a file that is merely moved to the last level would keep
+   * its tombstones.
+   */
   private final CompactRangeOptions options =
       new CompactRangeOptions()
           .setExclusiveManualCompaction(false)
           .setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized)
-          .setCanceled(false); // creates the flag that cancel sets
+          .setCanceled(false); // allocates the flag that cancel() sets
 
   // Guarded by this.
   private final Map<Space, Tombstones> tombstones = new EnumMap<>(Space.class);
   private long writtenBytes;
 
-  /** {@link Usage#reclaimedBytes} when all files were last rewritten; null until it is read. */
+  /**
+   * The value of {@link Usage#reclaimedBytes} when all files were last rewritten. Null until it has
+   * been loaded.
+   */
   private @Nullable Long compactedAtBytes;
 
   private long polledReclaimedBytes;
@@ -114,7 +128,7 @@ final class FileCompactor implements AutoCloseable {
     deleted.forEach((space, more) -> tombstones.merge(space, more, Tombstones::plus));
   }
 
-  /** Compacts what is due. Called about once a second; blocks meanwhile. */
+  /** Runs any compaction that is due, blocking until it completes. Called about once per second. */
   void poll(Usage usage, LongSupplier clock) throws RocksDBException {
     long reclaimedBytes = usage.reclaimedBytes.getAsLong();
     restPolls = Math.max(0, restPolls - 1);
@@ -135,7 +149,7 @@ final class FileCompactor implements AutoCloseable {
   /**
    * Rewrites all files.
    *
-   * @throws EngineException if the disk lacks the space; the store goes on
+   * @throws EngineException if there is not enough disk space; the store remains usable
    */
   void compactNow(Usage usage) throws RocksDBException {
     if (!hasSpace(usage)) {
@@ -144,7 +158,10 @@ final class FileCompactor implements AutoCloseable {
     compactAll(usage.reclaimedBytes.getAsLong());
   }
 
-  /** Removing history writes little, but is not quiet: more is about to be deleted. */
+  /**
+   * Removing history writes little data, but does not count as quiet, because more deletes are
+   * about to follow.
+   */
   private boolean isQuiet(long reclaimedBytes) throws RocksDBException {
     boolean quiet = takeWrittenBytes() < QUIET_BYTES && reclaimedBytes == polledReclaimedBytes;
     quietPolls = quiet ? Math.min(QUIET_POLLS, quietPolls + 1) : 0;
@@ -160,9 +177,12 @@ final class FileCompactor implements AutoCloseable {
     return bytes;
   }
 
-  /** A compaction keeps what such a view can read. */
+  /**
+   * Whether a view older than the sequence number is open. A compaction must keep everything that
+   * such a view can read.
+   */
   private boolean hasViewBefore(long sequence) throws RocksDBException {
-    long oldest = db.getLongProperty("rocksdb.oldest-snapshot-sequence"); // 0 without a view
+    long oldest = db.getLongProperty("rocksdb.oldest-snapshot-sequence"); // 0 if no view is open
     return oldest > 0 && oldest < sequence;
   }
 
@@ -180,7 +200,10 @@ final class FileCompactor implements AutoCloseable {
             || reclaimedBytes >= usage.freeBytes.getAsLong() / FREE_SPACE_PART);
   }
 
-  /** If a compaction finds no space, RocksDB accepts no more writes. */
+  /**
+   * Space is checked in advance because RocksDB stops accepting writes if a compaction runs out of
+   * it.
+   */
   private boolean hasSpace(Usage usage) throws RocksDBException {
     return neededBytes(usage) <= usage.freeBytes.getAsLong();
   }
@@ -207,7 +230,7 @@ final class FileCompactor implements AutoCloseable {
       db.compactRange(store.family(space), null, null, options);
     }
     if (complete && reclaimedBytes != compactedAtBytes()) {
-      // Stored, or a restart would forget what is left to do.
+      // Persist this, so that after a restart the compactor still knows how much is left to purge.
       store.putDefault(
           COMPACTED_AT, ByteBuffer.allocate(Long.BYTES).putLong(reclaimedBytes).array());
       compactedAtBytes = reclaimedBytes;
@@ -240,7 +263,9 @@ final class FileCompactor implements AutoCloseable {
     }
   }
 
-  /** Makes a compaction that is under way fail soon, and all later ones. Any thread. */
+  /**
+   * Makes any running compaction fail soon, as well as all later ones. May be called on any thread.
+   */
   void cancel() {
     options.setCanceled(true);
   }

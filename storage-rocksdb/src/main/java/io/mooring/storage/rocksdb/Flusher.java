@@ -17,8 +17,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 /**
- * Makes commits durable on its own thread, and reports up to which commit they are. Once a second
- * it also checks RocksDB's threads for errors, measures the store, and updates the {@link
+ * Makes commits durable on a dedicated thread, and reports the newest durable commit. Once per
+ * second it also checks for RocksDB background errors, measures the store, and updates the {@link
  * ManifestMark}.
  */
 final class Flusher {
@@ -31,7 +31,7 @@ final class Flusher {
   private final RocksErrors errors;
   private final long flushBytes;
 
-  /** Null in a store that must not change. */
+  /** Null for a read-only store. */
   private final @Nullable ManifestMark mark;
 
   private final StoreThread thread;
@@ -43,12 +43,12 @@ final class Flusher {
   private volatile Sizes sizes = new Sizes(0, 0, 0, 0);
   private @Nullable Listener listener;
 
-  /** Owned by the flusher's thread. */
+  /** Confined to the flusher thread. */
   private Commit durable = newest;
 
   /**
-   * A commit's number and its sequence from the engine. Sequences may repeat, so the number
-   * identifies the commit.
+   * A commit's number and the sequence that the engine gave it. Sequences may repeat, so only the
+   * number identifies the commit.
    */
   private record Commit(long number, long sequence) {}
 
@@ -75,7 +75,7 @@ final class Flusher {
     thread.eachSecond(guarded(this::poll));
   }
 
-  /** The fault that stopped all writes, or null. */
+  /** Returns the failure that stopped all writes, or null. */
   @Nullable EngineException failure() {
     return failure.get();
   }
@@ -88,14 +88,14 @@ final class Flusher {
     }
   }
 
-  /** Requests a flush, unless one is already requested and has not started. */
+  /** Requests a flush, unless one is already queued and has not started. */
   void startFlush() {
     if (wanted.compareAndSet(false, true)) {
       thread.execute(guarded(this::flush));
     }
   }
 
-  /** Flushes and waits for the end of the flush. Throws the fault of the store if there is one. */
+  /** Flushes and waits for the flush to complete. Throws the store's failure, if any. */
   void sync() {
     thread.await(guarded(this::flush));
     @Nullable EngineException cause = failure.get();
@@ -105,8 +105,8 @@ final class Flusher {
   }
 
   /**
-   * Makes a task report what it throws. The executor would keep that in a future which no code
-   * reads, and would never repeat the task.
+   * Wraps a task so that anything it throws is reported. Otherwise the executor would keep the
+   * exception in a future that nothing reads, and would never run a periodic task again.
    */
   private Runnable guarded(Runnable task) {
     return () -> {
@@ -132,7 +132,7 @@ final class Flusher {
       fail(errors.ofWrite("cannot flush", e));
     }
     if (failure.get() == null) {
-      measure(); // first: the report lets the member delete its log
+      measure(); // before reporting, which lets the member delete its Raft log
       durable = target;
       if (listener != null) {
         listener.durable(target.sequence);
@@ -141,8 +141,9 @@ final class Flusher {
   }
 
   /**
-   * Returns once all earlier writes are in table files. Beside another flush, RocksDB 11.8.1 may
-   * wait for the wrong memtables and return early. Any thread.
+   * Blocks until all earlier writes are in table files. A single flush is not enough: if another
+   * flush is running, RocksDB 11.8.1 may wait for the wrong memtables and return early. May be
+   * called on any thread.
    */
   static void flushFully(RocksDB db, FlushOptions options, List<ColumnFamilyHandle> families)
       throws RocksDBException {
@@ -150,13 +151,15 @@ final class Flusher {
     db.flush(options, families);
     while (!isFlushed(db, lastWrite)) {
       LockSupport.parkNanos(REPEAT_FLUSH_NS);
-      db.flush(options, families); // unlike mere waiting, it fails when the store has failed
+      db.flush(options, families); // unlike just waiting, this throws if the store has failed
     }
   }
 
   /**
-   * A flush has made the write's memtable immutable. A busy store may always have newer ones, but
-   * flushes are atomic and end in order, so a file with that write or a later one is proof, too.
+   * Returns whether a write is in a table file, given that a flush has already made its memtable
+   * immutable. A busy store may always have newer immutable memtables. However, flushes are atomic
+   * and complete in order, so a file that contains this write or a later one is also sufficient
+   * evidence.
    */
   private static boolean isFlushed(RocksDB db, long sequenceNumber) throws RocksDBException {
     return db.getAggregatedLongProperty("rocksdb.num-immutable-mem-table") == 0
@@ -179,7 +182,10 @@ final class Flusher {
     }
   }
 
-  /** RocksDB tells the cause, such as a damaged block in a compaction, only to the next write. */
+  /**
+   * RocksDB reveals the cause, such as a corrupt block found by a compaction, only to the next
+   * write, so this method issues an empty one.
+   */
   private EngineException backgroundError() {
     try (WriteBatch nothing = new WriteBatch()) {
       db.write(settings.writeOptions(), nothing);
@@ -189,7 +195,7 @@ final class Flusher {
     }
   }
 
-  /** Stops all writes, and tells the listener. Any thread. */
+  /** Stops all writes and notifies the listener. May be called on any thread. */
   void fail(EngineException cause) {
     if (failure.compareAndSet(null, cause) && listener != null) {
       listener.failed(cause);
@@ -211,11 +217,11 @@ final class Flusher {
         mark.update(db);
       }
     } catch (RocksDBException e) {
-      // The old values will do.
+      // The previous values are good enough.
     }
   }
 
-  /** Measures the store now, and waits for that. */
+  /** Measures the store immediately and waits for the result. */
   void refreshSizes() {
     thread.await(guarded(this::measure));
   }
@@ -224,7 +230,7 @@ final class Flusher {
     return sizes;
   }
 
-  /** Stops the thread after an optional last flush. Waits a limited time. */
+  /** Stops the thread after an optional final flush. Waits a limited time. */
   void close(boolean flush) {
     if (flush) {
       startFlush();

@@ -6,17 +6,21 @@ import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDBException;
 
 /**
- * Sets how many files level 0 of {@code latest} may have before RocksDB compacts them. A list seeks
- * in each, since no filter helps with a range. But a compaction rewrites the next level, so writes
- * are cheaper with many. The trigger follows whichever prevails, and stays in a quiet store.
+ * Adjusts how many level 0 files {@code latest} may have before RocksDB compacts them. A range scan
+ * has to seek in every file, since Bloom filters do not help with ranges. On the other hand, each
+ * compaction rewrites the next level, so writes are cheaper with more files. The trigger follows
+ * whichever workload dominates, and is left unchanged while the store is quiet.
  */
 final class Level0Trigger {
   static final int FILES_FOR_LISTS = 2;
 
-  /** What a list weighs against written bytes. */
+  /** The weight of one range scan, in written bytes. */
   private static final long LIST_BYTES = 4 << 10;
 
-  /** The lead in one poll that changes the trigger: 1,000 lists. */
+  /**
+   * The margin by which scans or writes must dominate in one poll to change the trigger, equivalent
+   * to 1,000 scans.
+   */
   private static final long LEAD_BYTES = 1_000 * LIST_BYTES;
 
   private final RocksStore store;
@@ -27,17 +31,17 @@ final class Level0Trigger {
     this.store = store;
   }
 
-  /** Any thread. */
+  /** Records a range scan. May be called on any thread. */
   void listed() {
     leadOfLists.add(LIST_BYTES);
   }
 
-  /** Any thread. */
+  /** Records a write. May be called on any thread. */
   void written(long bytes) {
     leadOfLists.add(-bytes);
   }
 
-  /** Called about once a second, by one thread. Blocks. */
+  /** Updates the trigger. Called about once per second by a single thread. Blocks. */
   void poll() {
     long lead = leadOfLists.sumThenReset();
     int wanted = lead > 0 ? FILES_FOR_LISTS : RocksSettings.LEVEL0_COMPACTION_FILES;
@@ -54,8 +58,8 @@ final class Level0Trigger {
                   .setLevel0FileNumCompactionTrigger(wanted)
                   .build());
     } catch (RocksDBException unsaved) {
-      // RocksDB also writes its options to a file that no start reads. A full disk must not make
-      // that fatal.
+      // RocksDB also saves its options to a file, which is never read at startup. Failing to write
+      // it on a full disk must not be fatal.
     }
   }
 }

@@ -12,21 +12,22 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * Records how much of RocksDB's manifest is durable. RocksDB takes a manifest that was cut for one
- * that a crash has interrupted. It opens the older state, and deletes all table files that the lost
- * part names. That needs a manifest with several changes: one of an earlier release, or of jobs
- * that ended together. RocksDB itself refuses any other.
+ * Records how much of RocksDB's manifest is durable, in order to detect truncation. RocksDB
+ * mistakes a truncated manifest for one whose write was interrupted by a crash. It then opens the
+ * older state and deletes all table files listed in the lost part. This can happen only with a
+ * manifest that contains several edits, because an earlier release wrote it or because several jobs
+ * finished together. RocksDB itself rejects any other truncated manifest. Widths are in bytes.
  *
  * <pre>
- *   | number of the manifest 8 | its durable length 8 | CRC32C 4 |
+ *   | manifest number 8 | its durable length 8 | CRC32C 4 |
  * </pre>
  *
- * <p>The mark is a lower bound, so it needs no sync. One that is absent, damaged or of an earlier
- * manifest says nothing.
+ * <p>The mark is a lower bound, so it does not need to be synced. A mark that is missing, corrupt
+ * or refers to an earlier manifest is ignored.
  */
 final class ManifestMark {
 
-  /** RocksDB leaves a file of this name alone. */
+  /** RocksDB ignores a file with this name. */
   static final String FILE = "durable-manifest";
 
   private static final String MANIFEST = "MANIFEST-";
@@ -39,7 +40,10 @@ final class ManifestMark {
     this.directory = directory;
   }
 
-  /** Refuses a manifest that is shorter than it was. Called before RocksDB opens the directory. */
+  /**
+   * Rejects a manifest that is shorter than its recorded length. Called before RocksDB opens the
+   * directory.
+   */
   void check(RocksErrors errors) throws IOException {
     Path file = directory.resolve(FILE);
     if (!Files.isRegularFile(file) || Files.size(file) != BYTES) {
@@ -58,7 +62,7 @@ final class ManifestMark {
     }
   }
 
-  /** Records the present length, which RocksDB has synced. One thread at a time. */
+  /** Records the manifest's current length, which RocksDB has synced. Not thread-safe. */
   void update(RocksDB db) throws RocksDBException {
     RocksDB.LiveFiles live = db.getLiveFiles(false);
     for (String name : live.files) {
@@ -69,12 +73,12 @@ final class ManifestMark {
     }
   }
 
-  /** Writes in place, which needs no space. */
+  /** Overwrites the file in place, which needs no free disk space. */
   private void write(long number, long durableBytes) {
     try (RandomAccessFile file = new RandomAccessFile(directory.resolve(FILE).toFile(), "rw")) {
       file.write(encode(number, durableBytes));
     } catch (IOException e) {
-      // The earlier mark stays true, and RocksDB reports a disk that fails.
+      // The previous mark is still valid, and RocksDB itself reports a failing disk.
     }
   }
 

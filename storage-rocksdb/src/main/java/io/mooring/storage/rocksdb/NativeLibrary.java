@@ -11,17 +11,17 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 
 /**
- * Loads RocksDB's native code. The Java binding would unpack 17 MB into the temporary directory and
- * leave them there whenever the process is killed. Instead, this class unpacks the library into the
- * directory of the store, loads it, and deletes the file at once: a mapped file needs no name.
- * Where the file has to stay, it would keep the store from being removed, and so goes into a {@link
- * TemporaryDirectory}.
+ * Loads RocksDB's native library. The Java binding would extract 17 MB to the temporary directory
+ * and leave it behind whenever the process is killed. This class instead extracts the library to
+ * the store's directory, loads it, and immediately deletes the file, which is safe because it stays
+ * mapped. On systems that cannot delete a loaded library, the file would prevent the store's
+ * removal, so it is extracted to a {@link TemporaryDirectory}.
  */
 final class NativeLibrary {
 
   private static final String FILE_PREFIX = "librocksdbjni";
 
-  /** The system property in which the program names a directory that allows execution. */
+  /** The system property in which the Mooring process names a directory that allows execution. */
   private static final String DIRECTORY = "mooring.native.dir";
 
   private static boolean loaded;
@@ -29,9 +29,9 @@ final class NativeLibrary {
   private NativeLibrary() {}
 
   /**
-   * Loads the library unless this process has loaded it before.
+   * Loads the library unless this process has already loaded it.
    *
-   * @throws EngineException when it cannot be loaded
+   * @throws EngineException if it cannot be loaded
    */
   static synchronized void load(Path store) {
     if (OperatingSystem.DELETES_LOADED_LIBRARIES) {
@@ -42,7 +42,7 @@ final class NativeLibrary {
     }
   }
 
-  /** Like {@link #load}, for a store whose directory must not change. */
+  /** Like {@link #load}, for a store whose directory must not be modified. */
   static synchronized void loadApart() {
     loadBelow(System.getProperty(DIRECTORY, System.getProperty("java.io.tmpdir")));
   }
@@ -53,7 +53,8 @@ final class NativeLibrary {
           TemporaryDirectory.create(Path.of(parent), "mooring-rocksdb-")) {
         loadFrom(directory.path());
       } catch (IOException e) {
-        // Without a directory the binding reports the fault. One that stays goes at a later start.
+        // If the directory could not be created, let the binding report the error. If it could not
+        // be deleted, a later startup removes it.
         loadFromTemporaryDirectory();
       }
     }
@@ -64,8 +65,8 @@ final class NativeLibrary {
     try {
       NativeLibraryLoader.getInstance().loadLibrary(directory.toString());
     } catch (IOException | LinkageError | RuntimeException e) {
-      // For example on a file system that is mounted noexec. The temporary directory may still
-      // work.
+      // This happens on a file system that is mounted noexec, for example. The temporary directory
+      // may still work.
       loadFromTemporaryDirectory();
     } finally {
       deleteUnpacked(directory);

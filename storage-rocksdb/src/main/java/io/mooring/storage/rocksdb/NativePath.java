@@ -12,10 +12,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The name by which RocksDB reaches a directory. RocksJava passes a path in JNI's modified UTF-8.
- * That differs from the bytes of the file system for a character beyond U+FFFF, such as an emoji,
- * and for all but ASCII under a locale without UTF-8. Such a directory is kept open, and named by
- * its descriptor; without {@code /proc}, by its path from the working directory.
+ * The path through which RocksDB accesses a directory. RocksJava passes paths in JNI's modified
+ * UTF-8, which differs from the file system's encoding for characters above U+FFFF, such as emoji,
+ * and for all non-ASCII characters in a non-UTF-8 locale. Such a directory is kept open and
+ * accessed through its file descriptor in {@code /proc}. Without {@code /proc}, its path relative
+ * to the working directory is used.
  *
  * @param name valid until {@link #close}
  */
@@ -24,7 +25,7 @@ record NativePath(String name, @Nullable FileChannel descriptor) implements Auto
   private static final String UNSPELLABLE =
       "RocksDB cannot encode this path; use an ASCII-only path";
 
-  /** Names a directory that no other thread opens meanwhile. */
+  /** Returns the native path for a directory, which no other thread may open during this call. */
   static NativePath of(Path directory) throws IOException {
     if (survivesJni(directory.toString())) {
       return new NativePath(directory.toString(), null);
@@ -32,7 +33,7 @@ record NativePath(String name, @Nullable FileChannel descriptor) implements Auto
     if (!ProcFs.AVAILABLE) {
       return relative(directory);
     }
-    // Java does not tell the number of a descriptor.
+    // Java does not expose descriptor numbers, so compare the open descriptors before and after.
     Path real = directory.toRealPath();
     Set<Path> before = descriptorsOf(real);
     FileChannel descriptor = FileChannel.open(real);
@@ -91,7 +92,7 @@ record NativePath(String name, @Nullable FileChannel descriptor) implements Auto
         descriptor.close();
       }
     } catch (IOException e) {
-      // Nothing was written through it.
+      // Nothing was written through this descriptor.
     }
   }
 }

@@ -13,13 +13,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the table files into the page cache when gets wait for the disk although the store would
- * fit into memory, as after a reboot. RocksDB turns off the system's read-ahead, so gets alone
- * bring in one page at a time, and that setting cannot follow a store that grows.
+ * Reads the table files into the page cache when gets are waiting for the disk even though the
+ * store would fit in memory, as happens after a reboot. RocksDB disables OS read-ahead, so gets
+ * alone load one page at a time, and that setting cannot be adjusted as the store grows.
  */
 final class Preloader {
 
-  /** Bounds the waste where other programs take the memory: a tenth of the time at most. */
+  /**
+   * The pause after a pass, as a multiple of its duration. If other processes are using the memory,
+   * this limits the wasted work to 10% of the time.
+   */
   private static final int REST_FACTOR = 9;
 
   static final long MIN_REST_NS = 5_000_000_000L;
@@ -37,7 +40,7 @@ final class Preloader {
   private @Nullable Thread loading;
 
   /**
-   * @param limitBytes files that are larger together are not read
+   * @param limitBytes nothing is read if the total size of the files exceeds this limit
    */
   Preloader(Path directory, LongSupplier limitBytes, LongSupplier clock) {
     this.directory = directory;
@@ -46,14 +49,19 @@ final class Preloader {
     restUntilNs = clock.getAsLong();
   }
 
-  /** Half of the machine's memory, or of the container's if that has less. */
+  /**
+   * Returns half of the machine's RAM, or half of the container's memory limit if that is lower.
+   */
   static long halfOfMemory() {
     return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
         ? system.getTotalMemorySize() / 2
         : 0;
   }
 
-  /** Starts a pass, unless one is under way or the rest after the last is not over. Any thread. */
+  /**
+   * Starts a pass, unless one is running or the pause after the previous one has not elapsed. May
+   * be called on any thread.
+   */
   synchronized void start() {
     if (!closed && loading == null && clock.getAsLong() - restUntilNs >= 0) {
       loading = Threads.daemon("rocksdb-preload", this::loadAll);
@@ -85,12 +93,12 @@ final class Preloader {
         bytes += read;
       }
     } catch (IOException e) {
-      // A compaction has deleted the file, or RocksDB meets the same fault and reports it.
+      // Either a compaction has deleted the file, or RocksDB will hit the same error and report it.
     }
     return bytes;
   }
 
-  /** Waits for a pass that is under way, and returns the bytes that all passes have read. */
+  /** Waits for any running pass, and returns the total bytes read by all passes. */
   long awaitIdle() throws InterruptedException {
     Thread thread;
     synchronized (this) {
@@ -104,7 +112,7 @@ final class Preloader {
     }
   }
 
-  /** Ends a pass at its next read, and starts no further one. */
+  /** Stops a running pass at its next read, and prevents new passes. */
   void close() {
     closed = true;
   }

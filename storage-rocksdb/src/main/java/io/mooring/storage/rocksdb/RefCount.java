@@ -3,8 +3,8 @@ package io.mooring.storage.rocksdb;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Counts the users of a native resource. The owner is the first user; the last one to leave
- * releases the resource, on its own thread. Any thread.
+ * A reference count for a native resource. The owner is the first user, and the last user to leave
+ * releases the resource on the calling thread. Thread-safe.
  */
 final class RefCount {
 
@@ -18,7 +18,7 @@ final class RefCount {
   /**
    * Adds a user.
    *
-   * @return false when the resource is already released
+   * @return false if the resource has already been released
    */
   boolean tryEnter() {
     int now = count.get();

@@ -10,8 +10,8 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
- * A cursor over one column family. If the range has an end, RocksDB itself stops there; otherwise
- * the step after the last row could walk over many deleted rows.
+ * A cursor over one column family. If the range has an end, it is passed to RocksDB as the upper
+ * bound. Otherwise, the step past the last row could have to skip many deleted rows.
  */
 final class RocksCursor implements StoreCursor {
 
@@ -74,8 +74,8 @@ final class RocksCursor implements StoreCursor {
   }
 
   /**
-   * Reads the position of the iterator after a move. An iterator that meets a damaged block only
-   * reports its end, so ask for its status.
+   * Updates the cursor's state after the iterator has moved. An iterator that hits a corrupt block
+   * simply appears to be at its end, so its status must be checked.
    */
   private boolean arrived() {
     keyBytes = MISSING;

@@ -11,30 +11,37 @@ import io.mooring.api.storage.ordered.ValueLayout;
 import java.io.File;
 import java.util.List;
 
-/** Opens the engine {@code rocksdb}. */
+/** Provides the {@code rocksdb} engine. */
 public final class RocksEngineProvider implements EngineProvider {
 
   private static final String NAME = "rocksdb";
   private static final int FORMAT_VERSION = 1;
 
-  /** The heap gets 1/4 of the configured cache, and RocksDB 3/8. */
+  /** The heap caches get 1/4 of the configured cache size, and RocksDB gets 3/8. */
   private static final int HEAP_SHARE = 4;
 
-  /** The limit of that share in a small heap, for which a member sets no more aside. */
+  /**
+   * Caps the heap caches' share at the heap size divided by this number, because a member with a
+   * small heap reserves no more than that.
+   */
   private static final int CACHE_HEAP_PART = 16;
 
   /**
-   * Changes wait in the overlay and are merged in key order. A busy key is then written once for
-   * many changes, and a flushed file covers only a part of the keys, which makes compactions small.
+   * Caps the overlay at the heap size divided by this number. Changes wait in the overlay and are
+   * merged in key order. A hot key is then written once for many changes, and each flushed file
+   * covers only part of the key space, which keeps compactions small.
    */
   private static final int OVERLAY_HEAP_PART = 8;
 
-  /** A larger overlay costs memory and saves no time, since the memtable sorts rows too. */
+  /**
+   * A larger overlay would use more memory without saving time, because the memtable also sorts
+   * rows.
+   */
   private static final long OVERLAY_BYTES = 16L << 20;
 
   /**
-   * A flush starts when 1/2 of the backlog limit was written, so that commits do not have to wait
-   * for it.
+   * A flush starts once half of the backlog limit has been written, so that commits do not have to
+   * wait for it.
    */
   private static final int FLUSH_SHARE = 2;
 

@@ -8,10 +8,13 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** Turns errors of RocksDB into engine faults. */
+/** Translates RocksDB errors into {@link EngineException}s. */
 final class RocksErrors {
 
-  /** Damage that RocksDB gives another code: a manifest without its records, a cut table file. */
+  /**
+   * Corruption that RocksDB reports under other status codes: a manifest with missing records, and
+   * a truncated table file.
+   */
   private static final Pattern OTHER_DAMAGE =
       Pattern.compile("Column family not found|While mmap read offset [0-9]+ larger than file");
 
@@ -24,7 +27,7 @@ final class RocksErrors {
   }
 
   /**
-   * The engine fault for a failed call.
+   * Returns the exception for a failed call.
    *
    * @param action what failed, for example "cannot write"
    */
@@ -33,9 +36,10 @@ final class RocksErrors {
   }
 
   /**
-   * The engine fault for a failed write, flush or compaction. RocksDB also reports the failed
-   * checks of its own work and memory as corruption, such as a wrong count of rows. Only a report
-   * that names a table file is a proof. After any other, the next start verifies the store.
+   * Returns the exception for a failed write, flush or compaction. RocksDB also reports failed
+   * checks of its own work and memory, such as a row count mismatch, as corruption. Only an error
+   * that names a table file proves that stored data is corrupt. After any other error, the store is
+   * verified at the next startup.
    */
   EngineException ofWrite(String action, RocksDBException cause) {
     Kind kind = kind(cause.getStatus());
@@ -55,13 +59,19 @@ final class RocksErrors {
     return new EngineException(kind, message, cause);
   }
 
-  /** The refusal of a directory that RocksDB would open as a new or an older store. */
+  /**
+   * Returns the exception that rejects a directory which RocksDB would open as a new store or in an
+   * older state.
+   */
   EngineException incomplete(String fault) {
 
     return new EngineException(Kind.CORRUPT, "RocksDB in " + directory + ": " + fault, null);
   }
 
-  /** The refusal of a compaction, which is no fault of the store. */
+  /**
+   * Returns the exception that rejects a compaction for lack of space. It does not mean that the
+   * store has failed.
+   */
   EngineException noSpaceToCompact(long neededBytes, long freeBytes) {
     String message =
         "RocksDB in %s: rewriting its files needs %s MiB, but only %s MiB are free"
@@ -70,8 +80,9 @@ final class RocksErrors {
   }
 
   /**
-   * A failed flush or compaction after which RocksDB still accepts writes. With our settings only a
-   * lack of space does that: any other fault stops the writes for good.
+   * Returns the exception for a failed flush or compaction after which RocksDB still accepts
+   * writes. With our settings, that happens only when the disk is full. Any other error stops
+   * writes permanently.
    */
   EngineException noSpaceInBackground() {
     String message =
@@ -80,12 +91,12 @@ final class RocksErrors {
     return new EngineException(Kind.FULL, message.formatted(directory), null);
   }
 
-  /** A failure that does not come from RocksDB, such as a defect. */
+  /** Returns the exception for a failure that does not come from RocksDB, such as a bug. */
   EngineException unexpected(Throwable cause) {
     return new EngineException(Kind.IO, "RocksDB in " + directory + ": " + cause, cause);
   }
 
-  /** The exception for every use after close. */
+  /** Returns the exception for any use after close. */
   EngineException closed() {
     return new EngineException(Kind.CLOSED, "RocksDB in " + directory + " is closed", null);
   }

@@ -25,45 +25,52 @@ import org.rocksdb.WriteBufferManager;
 import org.rocksdb.WriteOptions;
 
 /**
- * The configuration of RocksDB: tuned for two cores, a limited amount of memory, and the member's
- * own log in front of it. Owns the native option objects, which must outlive the database.
+ * RocksDB's configuration, tuned for two cores, limited memory, and a Raft log that replaces the
+ * write-ahead log. This class owns the native option objects, which must outlive the database.
  *
- * <p>Memory: blocks and memtables share one cache of the given size. Indexes and filters, about 1.5
- * % of the open files, stay outside of it: a store that outgrew its cache would otherwise read a
- * whole index for each key. Opening: files are opened on demand and the manifest is kept short, so
- * the cost of a start does not grow with the store.
+ * <p>Blocks and memtables share one cache of the configured size. Indexes and filters, about 1.5%
+ * of the size of the open files, stay outside the cache. Otherwise, a store that outgrew its cache
+ * would read a whole index for every key.
+ *
+ * <p>Files are opened on demand and the manifest is kept short, so startup time does not grow with
+ * the store.
  */
 final class RocksSettings implements AutoCloseable {
 
   private static final long MIB = 1 << 20;
 
-  /** A read of one key that the cache lacks copies and verifies its whole block. */
+  /** A single-key read that misses the cache copies and verifies a whole block. */
   private static final int BLOCK_BYTES = 4 << 10;
 
-  /** A search within a block ends with a walk over at most so many rows. */
+  /** A search within a block ends with a linear scan of at most this many rows. */
   private static final int RESTART_ROWS = 8;
 
-  /** Share of a memtable for a Bloom filter, which spares most reads the search of its list. */
+  /**
+   * Fraction of a memtable used for a Bloom filter, which lets most reads skip searching the
+   * memtable.
+   */
   private static final double MEMTABLE_BLOOM_SHARE = 0.005;
 
   private static final double BLOOM_BITS_PER_KEY = 10;
 
-  /** Fixed, so that a release with RocksDB 9.8 opens the files. */
+  /** Pinned so that releases that use RocksDB 9.8 can open the files. */
   private static final int BLOCK_FORMAT_VERSION = 5;
 
-  /** In any format version, RocksDB 9.8 takes the flag of a uniform index block for damage. */
+  /**
+   * RocksDB 9.8 treats the uniform index block flag as corruption, regardless of the format
+   * version.
+   */
   private static final double NO_UNIFORM_BLOCKS = -1;
 
   /**
    * The store flushes long before a memtable is full. RocksDB's own limits are much higher, so that
-   * a writer which is faster than the flushes is slowed down by the engine's backlog, not by
-   * RocksDB.
+   * a writer that outpaces the flushes is throttled by the engine's backlog rather than by RocksDB.
    */
   private static final long WRITE_BUFFER_BYTES = 64 * MIB;
 
   private static final int MAX_WRITE_BUFFERS = 6;
 
-  /** Each compaction of level 0 rewrites the next level, so it should bring much with it. */
+  /** Every level 0 compaction rewrites the next level, so each one should carry a lot of data. */
   static final int LEVEL0_COMPACTION_FILES = 8;
 
   private static final int LEVEL0_SLOWDOWN_FILES = 32;
@@ -71,30 +78,36 @@ final class RocksSettings implements AutoCloseable {
   private static final int REWRITE_DELAY_SECONDS = 900;
   private static final long LEVEL_BASE_BYTES = 512 * MIB;
 
-  /** Without values, level 0 of {@code latest} has some 15 MB, and must not rewrite far more. */
+  /**
+   * With separate values, level 0 of {@code latest} holds about 15 MB, and compacting it must not
+   * rewrite much more than that.
+   */
   private static final long KEYS_LEVEL_BASE_BYTES = 48 * MIB;
 
   private static final int KEYS_LEVEL_RATIO = 5;
   private static final long TARGET_FILE_BYTES = 32 * MIB;
 
   /**
-   * What a compaction may write before it deletes its inputs: eight flushes and the first level.
+   * How much a compaction may write before it deletes its inputs: eight flushes plus the first
+   * level.
    */
   static final long COMPACTION_BYTES = 768 * MIB;
 
-  /** Enough for 512 GiB. A read of a file that is not open costs several reads of the disk. */
+  /** Enough for 512 GiB. Reading from a file that is not open costs several disk reads. */
   private static final int MAX_OPEN_FILES = 16_384;
 
-  /** RocksDB takes so many even if it is allowed fewer. */
+  /** RocksDB uses this many even if it is configured with fewer. */
   private static final int MIN_OPEN_FILES = 20;
 
   /**
-   * A store gets one part in so many of the files that the process may open. A member has two
-   * stores while it loads a snapshot.
+   * A store may use the process's open file limit divided by this number. A member has two stores
+   * open while it loads a Raft snapshot.
    */
   private static final int OPEN_FILES_PART = 8;
 
-  /** RocksDB rounds the share of each shard of its open files up, so shards must not be tiny. */
+  /**
+   * RocksDB rounds up each table cache shard's share of the open files, so shards must not be tiny.
+   */
   private static final int MIN_SHARD_FILES = 256;
 
   private static final long SYNC_EVERY_BYTES = MIB;
@@ -108,7 +121,8 @@ final class RocksSettings implements AutoCloseable {
   private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
 
   /**
-   * @param create whether the directory has no data, so that RocksDB may create what is missing
+   * @param create whether the directory contains no data, in which case RocksDB may create whatever
+   *     is missing
    */
   RocksSettings(RocksTuning tuning, boolean create) {
     long cacheBytes = tuning.cacheBytes();
@@ -120,10 +134,10 @@ final class RocksSettings implements AutoCloseable {
         dbOptions,
         tuning.backgroundJobs(),
         own(new WriteBufferManager(cacheBytes / 2, cache, false)));
-    // The member's log has every commit that is not flushed; see EarlierLogs.
+    // The Raft log contains every commit that has not been flushed; see EarlierLogs.
     writeOptions = own(new WriteOptions().setDisableWAL(true));
-    // Wait for the files, but do not wait for space in level 0: the engine's backlog limits the
-    // writer.
+    // Wait for the files to be written, but not for room in level 0, because the engine's backlog
+    // already throttles the writer.
     flushOptions = own(new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true));
     families.add(
         new ColumnFamilyDescriptor(
@@ -135,27 +149,28 @@ final class RocksSettings implements AutoCloseable {
   }
 
   /**
-   * Options that make sure that a crash or a damaged file is noticed and never repaired silently.
+   * Sets the options which ensure that a crash or a corrupt file is detected and never silently
+   * repaired.
    */
   private static void safety(DBOptions options, boolean create) {
     options
-        // A new database or family deletes the table files that it finds.
+        // Creating a database or column family deletes any existing table files.
         .setCreateIfMissing(create)
         .setCreateMissingColumnFamilies(create)
-        // Flush all families or none: the rows of META describe the state of the others.
+        // Flush all column families or none, because the META rows describe the others' state.
         .setAtomicFlush(true)
         .setParanoidChecks(true)
         .setBestEffortsRecovery(false)
-        // Do not retry after a failed write: the kernel may have dropped the pages and marked them
-        // clean. After a lack of space RocksDB resumes anyway, until Flusher stops the store.
+        // Don't retry a failed write, because the kernel may have dropped the pages and marked them
+        // clean. If the disk was full, RocksDB resumes anyway until Flusher stops the store.
         .setMaxBgErrorResumeCount(0)
-        // Do not flush at shutdown: after a fault, only what was reported may be durable.
+        // Don't flush at shutdown. After a failure, only reported commits may become durable.
         .setAvoidFlushDuringShutdown(true);
   }
 
   /**
-   * Makes each flush and compaction write a new manifest, which a rename then puts in use. A power
-   * loss may tear an append, and RocksDB opens no manifest with a torn record.
+   * Makes every flush and compaction write a new manifest and switch to it with a rename. A power
+   * loss can tear an append, and RocksDB cannot open a manifest with a torn record.
    */
   private static DBOptions replacingManifests() {
     Properties named = new Properties();
@@ -169,11 +184,11 @@ final class RocksSettings implements AutoCloseable {
     options
         .setMaxBackgroundJobs(backgroundJobs)
         .setWriteBufferManager(buffers)
-        .setAllowConcurrentMemtableWrite(false) // one writer
+        .setAllowConcurrentMemtableWrite(false) // there is only one writer
         .setMaxOpenFiles(openFiles)
         .setTableCacheNumshardbits(Integer.numberOfTrailingZeros(Integer.highestOneBit(shards)))
         .setSkipStatsUpdateOnDbOpen(true)
-        // Each new file would take its largest size at once, which a small disk may not have.
+        // Preallocating each new file at its maximum size could fill a small disk.
         .setAllowFAllocate(false)
         .setBytesPerSync(SYNC_EVERY_BYTES)
         .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
@@ -183,12 +198,15 @@ final class RocksSettings implements AutoCloseable {
         .setStatsPersistPeriodSec(0);
   }
 
-  /** Returns the files that a store of this process may keep open. */
+  /** Returns the number of files that one store in this process may keep open. */
   static int openFiles() {
     return openFiles(processFileLimit());
   }
 
-  /** {@link #openFiles()} for a limit of the process, which is negative if there is none. */
+  /**
+   * Like {@link #openFiles()}, for a given process limit. A negative limit means that there is
+   * none.
+   */
   static int openFiles(long processLimit) {
     return processLimit < 0
         ? MAX_OPEN_FILES
@@ -210,8 +228,8 @@ final class RocksSettings implements AutoCloseable {
             .setUniformCvThreshold(NO_UNIFORM_BLOCKS)
             .setBlockRestartInterval(RESTART_ROWS);
     if (space == Space.HISTORY) {
-      // Left to the system's page cache: its blocks are seldom read twice, and would evict the
-      // keys.
+      // Rely on the OS page cache. History blocks are seldom read twice and would evict the keys
+      // from the block cache.
       table.setNoBlockCache(true);
     } else {
       table.setBlockCache(cache);
@@ -238,22 +256,22 @@ final class RocksSettings implements AutoCloseable {
           .setMemtableWholeKeyFiltering(true);
     }
     if (space == Space.LATEST) {
-      // The upper levels hold a fifth of the data, and are rewritten soon.
+      // Don't compress the upper levels, which hold a fifth of the data and are soon rewritten.
       options
           .setMaxBytesForLevelBase(KEYS_LEVEL_BASE_BYTES)
           .setMaxBytesForLevelMultiplier(KEYS_LEVEL_RATIO)
           .setCompressionType(CompressionType.NO_COMPRESSION)
           .setBottommostCompressionType(compression);
     }
-    // These reads follow links, and so find their row.
+    // Reads in these spaces follow links, so they expect to find their row.
     options.setOptimizeFiltersForHits(space == Space.HISTORY || space == Space.BASE);
     return options;
   }
 
   /**
-   * RocksDB writes each file that has moved to its last level once more, only to clear its sequence
-   * numbers. The delay keeps that out of a burst of writes, and compaction removes most history
-   * before. RocksJava has no setter for it.
+   * RocksDB rewrites every file that reaches the last level, just to clear its sequence numbers.
+   * Delaying that rewrite keeps it out of write bursts, and by then compaction has removed most of
+   * the history. RocksJava has no setter for this option.
    */
   private static ColumnFamilyOptions delayingRewrites() {
     Properties named = new Properties();
@@ -279,14 +297,14 @@ final class RocksSettings implements AutoCloseable {
   }
 
   /**
-   * The default column family, for {@link FileCompactor}, followed by one for each {@link Space} in
-   * order.
+   * Returns the default column family, which {@link FileCompactor} uses, followed by one for each
+   * {@link Space} in order.
    */
   List<ColumnFamilyDescriptor> families() {
     return families;
   }
 
-  /** Bytes in the cache now, including memtables. */
+  /** Returns the current cache usage, including memtables. */
   long cacheUsageBytes() {
     return cache.getUsage();
   }

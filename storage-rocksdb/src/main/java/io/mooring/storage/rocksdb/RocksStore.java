@@ -30,12 +30,12 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteBatch;
 
 /**
- * The byte store over RocksDB, with one column family for each {@link Space}.
+ * An ordered store backed by RocksDB, with one column family per {@link Space}.
  *
- * <p>A commit counts as durable only after a flush that this class requested: {@link Flusher}
- * remembers the newest commit, flushes all families atomically, and then reports that commit.
- * RocksDB may also flush by itself, which is atomic too; a crash then leaves more than was
- * reported. RocksDB writes no log of its own.
+ * <p>RocksDB's write-ahead log is disabled, so a commit counts as durable only after a flush that
+ * this store requested. {@link Flusher} notes the newest commit, flushes all column families
+ * atomically, and then reports that commit. RocksDB may also flush automatically. Those flushes are
+ * atomic too, so a crash may preserve more commits than were reported.
  */
 final class RocksStore implements OrderedStore {
 
@@ -93,21 +93,27 @@ final class RocksStore implements OrderedStore {
   }
 
   /**
-   * Opens or creates the database of a directory.
+   * Opens or creates the database in a directory.
    *
-   * @param flushBytes number of written bytes after which a flush starts
+   * @param flushBytes the number of written bytes that triggers a flush
    */
   static RocksStore open(Path directory, RocksTuning tuning, long flushBytes) {
     return open(directory, tuning, flushBytes, CLOSE_WAIT_MS);
   }
 
-  /** {@link #open(Path, RocksTuning, long)} with the time that closing waits for open views. */
+  /**
+   * Like {@link #open(Path, RocksTuning, long)}, but also sets how long {@link #close()} waits for
+   * open views.
+   */
   static RocksStore open(Path directory, RocksTuning tuning, long flushBytes, long closeWaitMs) {
     NativeLibrary.load(directory);
     return open(directory, tuning, flushBytes, closeWaitMs, false);
   }
 
-  /** Opens the database without changing a file. An empty store stands in for none. */
+  /**
+   * Opens the database without modifying any file. Returns an empty store if the directory contains
+   * no data.
+   */
   static OrderedStore openReadOnly(Path directory, RocksTuning tuning) {
     try {
       if (!hasData(directory)) {
@@ -173,7 +179,10 @@ final class RocksStore implements OrderedStore {
     }
   }
 
-  /** RocksDB would report a missing manifest as an error of the system. */
+  /**
+   * Checks that {@code CURRENT} names an existing manifest. RocksDB would report a missing manifest
+   * as an I/O error rather than as corruption.
+   */
   private static void checkCurrent(Path directory, RocksErrors errors) throws IOException {
     Path current = directory.resolve("CURRENT");
     if (Files.notExists(current)) {
@@ -188,7 +197,10 @@ final class RocksStore implements OrderedStore {
     }
   }
 
-  /** Whether a table file has rows. A creation that was killed leaves only other files. */
+  /**
+   * Whether the directory contains a nonempty table file. An interrupted creation leaves only other
+   * kinds of files.
+   */
   private static boolean hasData(Path directory) throws IOException {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.sst")) {
       for (Path file : files) {
@@ -205,7 +217,10 @@ final class RocksStore implements OrderedStore {
     flusher.start(listener);
   }
 
-  /** Begins to remove deleted rows from the files. Called once, after {@link #listen}. */
+  /**
+   * Starts purging deleted rows from the files in the background. Called once, after {@link
+   * #listen}.
+   */
   void compactWhenQuiet(FileCompactor.Usage usage) {
     this.usage = usage;
     compactorThread.eachSecond(
@@ -221,7 +236,9 @@ final class RocksStore implements OrderedStore {
         });
   }
 
-  /** Reports a fault, unless closing has canceled the compaction. */
+  /**
+   * Reports a compaction failure, unless the compaction was canceled because the store is closing.
+   */
   private EngineException compactionFailed(EngineException fault) {
     if (isClosed()) {
       return errors.closed();
@@ -241,8 +258,8 @@ final class RocksStore implements OrderedStore {
     return new RocksTxn(this);
   }
 
-  /** Makes a batch visible. Writer thread. */
-  @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
+  /** Writes a batch and makes it visible. Writer thread only. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // only one thread writes
   void commit(WriteBatch batch, Map<Space, FileCompactor.Tombstones> deleted, long sequence) {
     @Nullable EngineException failure = flusher.failure();
     if (failure != null) {
@@ -253,8 +270,8 @@ final class RocksStore implements OrderedStore {
     } catch (RocksDBException e) {
       throw errors.ofWrite("cannot write", e);
     }
-    // Count the commit only after the write: a snapshot taken in between is newer than required,
-    // which is harmless.
+    // Count the commit only after the write. A snapshot taken in between is then newer than its
+    // count suggests, which is harmless.
     commits++;
     written();
     flusher.committed(sequence, batch.getDataSize());
@@ -262,14 +279,19 @@ final class RocksStore implements OrderedStore {
     compactor.committed(batch.getDataSize(), deleted);
   }
 
-  /** Stores a row of the default column family, durably. Any thread of the store. */
+  /**
+   * Durably writes a row to the default column family. May be called on any of the store's threads.
+   */
   void putDefault(byte[] key, byte[] value) throws RocksDBException {
     db.put(settings.writeOptions(), key, value);
     written();
     Flusher.flushFully(db, settings.flushOptions(), handles);
   }
 
-  /** Gives up the shared snapshot, which would keep a compaction from dropping what is deleted. */
+  /**
+   * Releases the shared snapshot, which would otherwise keep compactions from dropping deleted
+   * rows.
+   */
   private void written() {
     leaveSnapshot(shared.getAndSet(null));
   }
@@ -279,10 +301,10 @@ final class RocksStore implements OrderedStore {
   }
 
   /**
-   * A view of everything that was committed before this call. Threads share a RocksDB snapshot
-   * between two commits. A slow thread may share a snapshot that is already outdated by a commit,
-   * and a reader of it would miss rows that are no longer on the heap. So each snapshot has the
-   * number of commits that it contains, and outdated ones are replaced.
+   * Opens a view of everything committed before this call. Between two commits, all threads share
+   * one RocksDB snapshot. A slow thread may publish a snapshot that a commit has already made
+   * stale, and its readers would miss rows that have been trimmed from the heap. Each snapshot
+   * therefore records how many commits it contains, and stale ones are replaced.
    */
   @Override
   public StoreView view() {
@@ -300,12 +322,12 @@ final class RocksStore implements OrderedStore {
     }
   }
 
-  /** Takes a new snapshot for this view and the following ones. */
+  /** Takes a new snapshot and shares it with this and subsequent views. */
   private void share(@Nullable SharedSnapshot old) {
     enter();
     SharedSnapshot mine = new SharedSnapshot(db, users, commits);
     if (!shared.compareAndSet(old, mine)) {
-      mine.leave(); // another thread was faster
+      mine.leave(); // another thread won the race
       return;
     }
     leaveSnapshot(old);
@@ -331,9 +353,9 @@ final class RocksStore implements OrderedStore {
   }
 
   /**
-   * Copies the value of a key into the scratch buffer.
+   * Reads a key's value into the scratch buffer.
    *
-   * @return the value, or null when there is none
+   * @return the value, or null if the key does not exist
    */
   @Nullable ByteBuffer get(Space space, ReadOptions options, byte[] key, ScratchPool.Pair scratch) {
     if (!scratch.key().fits(key.length)) {
@@ -342,7 +364,7 @@ final class RocksStore implements OrderedStore {
     ColumnFamilyHandle family = family(space);
     ScratchPool.Scratch value = scratch.value();
     try {
-      // RocksJava reports an absent key by a C++ exception, which costs more than the lookup.
+      // RocksJava signals a missing key with a C++ exception, which costs more than the lookup.
       if (space == Space.DEAD && !db.keyMayExist(family, options, scratch.key().filledWith(key))) {
         return null;
       }
@@ -373,7 +395,7 @@ final class RocksStore implements OrderedStore {
     return db.newIterator(family(space), options);
   }
 
-  /** The database, for the store's own threads, which count as its users. */
+  /** Returns the database for use by the store's own threads, which are counted as its users. */
   RocksDB db() {
     return db;
   }
@@ -382,7 +404,7 @@ final class RocksStore implements OrderedStore {
     return families[space.ordinal()];
   }
 
-  /** Options for reads of the newest commit without a snapshot. */
+  /** Returns the options for reading the newest commit without a snapshot. */
   ReadOptions newest() {
     return newest;
   }
@@ -412,7 +434,7 @@ final class RocksStore implements OrderedStore {
 
   @Override
   public void compact() {
-    // FileCompactor watches the free space itself, and does not block the caller.
+    // FileCompactor monitors the free space itself, without blocking the caller.
   }
 
   @Override
@@ -442,12 +464,12 @@ final class RocksStore implements OrderedStore {
     };
   }
 
-  /** For tests, which poll it themselves. */
+  /** For tests, which poll it directly. */
   FileCompactor compactor() {
     return compactor;
   }
 
-  /** For tests, which poll it themselves. */
+  /** For tests, which poll it directly. */
   Level0Trigger level0() {
     return level0;
   }
@@ -467,7 +489,7 @@ final class RocksStore implements OrderedStore {
     close(true);
   }
 
-  /** Closes without a flush, like a killed process. For tests. */
+  /** Closes the store without flushing, as if the process had been killed. For tests. */
   void abandon() {
     close(false);
   }

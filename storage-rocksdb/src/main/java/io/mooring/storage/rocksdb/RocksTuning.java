@@ -7,12 +7,12 @@ import java.util.Arrays;
 import org.rocksdb.CompressionType;
 
 /**
- * The part of RocksDB's configuration that operators may set.
+ * The RocksDB settings that operators can configure.
  *
- * @param cacheBytes limit of native memory: blocks and memtables
- * @param compression of the files that are written from now on; all kinds can be read
- * @param backgroundJobs flushes and compactions at the same time
- * @param mmapReads whether files are mapped, which saves a system call and a copy for each block
+ * @param cacheBytes the limit on native memory for blocks and memtables
+ * @param compression the compression for new files; files with any compression remain readable
+ * @param backgroundJobs the maximum number of concurrent flushes and compactions
+ * @param mmapReads whether files are memory-mapped, which saves a system call and a copy per block
  */
 record RocksTuning(
     long cacheBytes, CompressionType compression, int backgroundJobs, boolean mmapReads) {
@@ -48,12 +48,12 @@ record RocksTuning(
           "read files through mmap (default: enabled if the store is smaller than twice the heap at"
               + " startup)");
 
-  /** The defaults, which suit two cores. */
+  /** Returns the defaults, which suit two cores. */
   static RocksTuning of(long cacheBytes) {
     return new RocksTuning(cacheBytes, CompressionType.LZ4_COMPRESSION, 2, true);
   }
 
-  /** Returns this tuning with the options that the user has set. */
+  /** Returns a copy with the user's engine options applied. */
   RocksTuning with(EngineConfig config) {
     return new RocksTuning(
         config.option(BLOCK_CACHE_BYTES).orElse(cacheBytes),
@@ -63,8 +63,9 @@ record RocksTuning(
   }
 
   /**
-   * A mapped block that is not in memory is read page by page, also by compactions. The heap stands
-   * for the memory, of which the JVM gives it a quarter.
+   * Whether the store is small enough for mmap reads. A mapped block that is not in memory is read
+   * page by page, even by compactions. The heap size is a proxy for the available memory, since the
+   * JVM's default heap is a quarter of it.
    */
   private static boolean fitsInMemory(EngineConfig config) {
     File[] files = config.directory().toFile().listFiles();

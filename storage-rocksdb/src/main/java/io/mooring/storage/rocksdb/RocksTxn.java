@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
-/** A write transaction: a RocksDB write batch. */
+/** A write transaction, implemented as a RocksDB write batch. */
 final class RocksTxn implements StoreTxn {
 
   private final RocksStore store;
@@ -20,7 +20,9 @@ final class RocksTxn implements StoreTxn {
   private final Map<Space, Tombstones> deleted = new EnumMap<>(Space.class);
   private boolean closed;
 
-  /** The caller has entered the store as a user; closing the transaction leaves it. */
+  /**
+   * The caller must have acquired a reference to the store. Closing the transaction releases it.
+   */
   RocksTxn(RocksStore store) {
     this.store = store;
     scratch = store.scratch().take();

@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read view: a shared RocksDB snapshot and the cursors opened on it. After the store is closed,
- * all calls fail, but native resources are kept until the view itself is closed.
+ * A read view, consisting of a shared RocksDB snapshot and the cursors opened on it. All calls fail
+ * once the store is closed, but the native resources are kept until the view itself is closed.
  */
 final class RocksView implements StoreView {
 
@@ -20,7 +20,7 @@ final class RocksView implements StoreView {
   private ScratchPool.@Nullable Pair scratch;
   private boolean closed;
 
-  /** The caller has entered the snapshot as a user; closing the view leaves it. */
+  /** The caller must have acquired a reference to the snapshot. Closing the view releases it. */
   RocksView(RocksStore store, SharedSnapshot snapshot) {
     this.store = store;
     this.snapshot = snapshot;
@@ -57,7 +57,7 @@ final class RocksView implements StoreView {
     return cursor;
   }
 
-  /** Called by a cursor that was closed. */
+  /** Called by a cursor when it is closed. */
   void closed(RocksCursor cursor) {
     cursors.remove(cursor);
   }
@@ -68,7 +68,9 @@ final class RocksView implements StoreView {
     }
   }
 
-  /** Closes the view and its open cursors: a native iterator must not outlive its snapshot. */
+  /**
+   * Closes the view and its open cursors, because a native iterator must not outlive its snapshot.
+   */
   @Override
   public void close() {
     if (closed) {

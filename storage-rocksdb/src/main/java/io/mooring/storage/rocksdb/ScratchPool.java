@@ -5,22 +5,23 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The direct buffers into which RocksDB copies keys and values. They have a fixed size and are
- * never dropped: only a garbage collection frees direct memory, and its use causes none. So the
- * pool has as many as were ever in use at once. What is too large for them goes through the heap.
+ * A pool of the direct buffers into which RocksDB copies keys and values. The buffers have a fixed
+ * size and are never discarded, because only garbage collection frees direct memory, and allocating
+ * it does not trigger a collection. The pool therefore grows to the peak number in use at one time.
+ * Larger keys and values are copied through the heap.
  */
 final class ScratchPool {
 
   static final int KEY_BYTES = 2 << 10;
   static final int VALUE_BYTES = 32 << 10;
 
-  /** A stack: the pair that came back last may still be in the processor's cache. */
+  /** Used as a stack, because the most recently returned pair may still be in the CPU cache. */
   private final ConcurrentLinkedDeque<Pair> free = new ConcurrentLinkedDeque<>();
 
   /** One buffer for keys and one for values. */
   record Pair(Scratch key, Scratch value) {}
 
-  /** A pair that only the caller uses until it gives it back. */
+  /** Returns a pair for the caller's exclusive use until it calls {@link #giveBack}. */
   Pair take() {
     @Nullable Pair pair = free.poll();
     return pair != null ? pair : new Pair(new Scratch(KEY_BYTES), new Scratch(VALUE_BYTES));
@@ -32,7 +33,7 @@ final class ScratchPool {
     free.push(pair);
   }
 
-  /** The place of a key or a value, and a read-only view of it. One thread at a time. */
+  /** A buffer for one key or value, and a read-only view of it. Not thread-safe. */
   static final class Scratch {
 
     private final ByteBuffer direct;
@@ -44,22 +45,27 @@ final class ScratchPool {
       directView = direct.asReadOnlyBuffer();
     }
 
-    /** Whether the direct buffer can hold so many bytes. */
+    /** Whether the direct buffer can hold this many bytes. */
     boolean fits(int bytes) {
       return bytes <= direct.capacity();
     }
 
-    /** The direct buffer, cleared. */
+    /** Clears and returns the direct buffer. */
     ByteBuffer clear() {
       return direct.clear();
     }
 
-    /** The direct buffer with a key that {@link #fits}, ready to be read by RocksDB. */
+    /**
+     * Copies a key into the direct buffer and returns it, ready for RocksDB to read. The key must
+     * {@linkplain #fits fit}.
+     */
     ByteBuffer filledWith(byte[] bytes) {
       return clear().put(bytes).flip();
     }
 
-    /** An array of at least so many bytes, which do not fit the direct buffer. */
+    /**
+     * Returns an array of at least this size, for content that does not fit in the direct buffer.
+     */
     byte[] large(int bytes) {
       if (large == null || large.length < bytes) {
         large = new byte[bytes];
@@ -68,7 +74,8 @@ final class ScratchPool {
     }
 
     /**
-     * A read-only, big-endian view of content of this size, valid until the scratch is used again.
+     * Returns a read-only, big-endian view of the content, given its size. The view is valid until
+     * this buffer is reused.
      */
     ByteBuffer readOnly(int bytes) {
       return fits(bytes)

@@ -5,9 +5,10 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.Snapshot;
 
 /**
- * One RocksDB snapshot that all views between two commits share. Taking a snapshot locks the
- * database for a moment, and there are far more reads than commits. The store releases it at the
- * next commit, so that it does not block RocksDB's compaction; the last view frees it.
+ * A RocksDB snapshot that is shared by all views opened between two commits. Taking a snapshot
+ * briefly locks the database, and reads far outnumber commits. The store drops its reference at the
+ * next commit, so that the snapshot does not hold back RocksDB's compactions, and the last view
+ * frees it.
  */
 final class SharedSnapshot {
 
@@ -20,10 +21,11 @@ final class SharedSnapshot {
   private final long commits;
 
   /**
-   * Takes a snapshot. The caller has entered the database as a user; the snapshot leaves it when it
-   * is freed.
+   * Takes a snapshot. The caller must have acquired a reference to the database, which is released
+   * when the snapshot is freed.
    *
-   * @param commits number of commits that the snapshot certainly contains, counted before this call
+   * @param commits the number of commits that the snapshot is guaranteed to contain, counted before
+   *     this call
    */
   SharedSnapshot(RocksDB db, RefCount databaseUsers, long commits) {
     this.commits = commits;
@@ -33,7 +35,7 @@ final class SharedSnapshot {
     readOptions = new ReadOptions().setSnapshot(snapshot).setVerifyChecksums(true);
   }
 
-  /** The number of commits that the snapshot contains, at least. */
+  /** Returns a lower bound on the number of commits that the snapshot contains. */
   long commits() {
     return commits;
   }
@@ -46,7 +48,7 @@ final class SharedSnapshot {
     users.leave();
   }
 
-  /** Never changes, so the views of many threads may share it. */
+  /** The options never change, so views on different threads may share them. */
   ReadOptions readOptions() {
     return readOptions;
   }

@@ -7,7 +7,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** A background thread of a store. It uses the database until its last task has returned. */
+/**
+ * One of a store's background threads. It holds a reference to the database until its last task has
+ * finished.
+ */
 final class StoreThread {
 
   private static final long POLL_MS = 1_000;
@@ -31,12 +34,12 @@ final class StoreThread {
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
-  /** Repeats a task that throws nothing. */
+  /** Runs a task once per second. The task must not throw. */
   void eachSecond(Runnable task) {
     var unused = thread.scheduleWithFixedDelay(task, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
   }
 
-  /** Queues a task that throws nothing. No effect after {@link #close}. */
+  /** Queues a task, which must not throw. Has no effect after {@link #close}. */
   void execute(Runnable task) {
     try {
       thread.execute(task);
@@ -45,7 +48,9 @@ final class StoreThread {
     }
   }
 
-  /** Runs a task, waits for its end, and throws the {@link EngineException} that it has thrown. */
+  /**
+   * Runs a task, waits for it to finish, and rethrows any {@link EngineException} that it throws.
+   */
   void await(Runnable task) {
     try {
       thread.submit(task).get();
@@ -59,7 +64,7 @@ final class StoreThread {
     }
   }
 
-  /** Stops the thread after the queued tasks. Waits a limited time. */
+  /** Stops the thread once the queued tasks have run. Waits a limited time. */
   void close() {
     thread.shutdown();
     try {

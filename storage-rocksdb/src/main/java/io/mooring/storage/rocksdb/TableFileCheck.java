@@ -16,9 +16,9 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 
 /**
- * Checks all blocks of RocksDB's table files, one file in each step. Reads would miss the blocks
- * that are cached, and those whose rows are overwritten, until a compaction or a start fails on
- * them. The caller of a step is a user of the database.
+ * Verifies all blocks of RocksDB's table files, one file per step. Ordinary reads would miss
+ * corruption in blocks that are cached or whose rows have been overwritten, until a compaction or
+ * startup failed on them. The caller of a step must hold a reference to the database.
  */
 final class TableFileCheck implements FileCheck {
 
@@ -31,7 +31,10 @@ final class TableFileCheck implements FileCheck {
     this.errors = errors;
   }
 
-  /** Refuses a table file that is missing or cut. RocksDB's opening looks at only a few of them. */
+  /**
+   * Rejects a missing or truncated table file. RocksDB checks only a few of the files when it
+   * opens.
+   */
   void checkSizes(Path directory) {
     for (LiveFileMetaData live : db.getLiveFilesMetaData()) {
       String file = nameOf(live);
@@ -42,7 +45,7 @@ final class TableFileCheck implements FileCheck {
               "%s was truncated from %s to %s bytes".formatted(file, live.size(), bytes));
         }
       } catch (NoSuchFileException e) {
-        if (liveFiles().contains(file)) { // or a compaction has deleted it
+        if (liveFiles().contains(file)) { // otherwise a compaction has deleted it
           throw errors.incomplete(file + " is missing");
         }
       } catch (IOException e) {
@@ -63,14 +66,14 @@ final class TableFileCheck implements FileCheck {
   }
 
   private void check(String file) {
-    // RocksDB would create a block cache for each reader.
+    // By default, RocksDB would create a block cache for every reader.
     try (Options options =
             new Options().setTableFormatConfig(new BlockBasedTableConfig().setNoBlockCache(true));
         SstFileReader reader = new SstFileReader(options)) {
       reader.open(file);
       reader.verifyChecksum();
     } catch (RocksDBException e) {
-      if (liveFiles().contains(file)) { // or a compaction has deleted it
+      if (liveFiles().contains(file)) { // otherwise a compaction has deleted it
         throw Files.notExists(Path.of(file))
             ? errors.incomplete(file + " is missing")
             : errors.of("cannot verify", e);
