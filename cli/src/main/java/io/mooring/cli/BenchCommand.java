@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
-/** The command {@code mooring bench}, which runs a {@link Benchmark}. */
+/** The {@code mooring bench} command, which runs a {@link Benchmark}. */
 @CommandLine.Command(
     name = "bench",
     exitCodeOnInvalidInput = 1,
@@ -36,13 +36,15 @@ final class BenchCommand implements Command {
   private final Usage usage = new Usage(program);
   private CommandSpec spec = CommandSpec.create();
 
-  /** ETCDCTL_ENDPOINTS is left out: a variable must not aim a benchmark at a running cluster. */
+  /**
+   * Ignores ETCDCTL_ENDPOINTS, so that the environment cannot point a benchmark at a live cluster.
+   */
   @Mixin private final LoginOptions login = new LoginOptions();
 
   @Parameters(paramLabel = "WORKLOAD", description = "Workloads to run, in order")
   private List<String> loads = new ArrayList<>();
 
-  /** The options come from the workloads. */
+  /** Declares the options at run time, because the workloads define them. */
   @Spec
   void declareOptions(CommandSpec model) {
     spec = model;

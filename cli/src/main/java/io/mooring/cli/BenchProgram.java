@@ -26,7 +26,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Lends {@code mooring bench} the engines, readers and parsers of this program. */
+/** Gives {@code mooring bench} access to this program's engines, readers and parsers. */
 final class BenchProgram implements io.mooring.bench.options.Program {
 
   private static final int BACKUP_HEAP_PART = 3;
@@ -71,7 +71,7 @@ final class BenchProgram implements io.mooring.bench.options.Program {
     try {
       BackupKeys.forEach(file, Runtime.getRuntime().maxMemory() / BACKUP_HEAP_PART, each);
     } catch (IOException e) {
-      // etcd's words for a missing hash name an option that only a restore has.
+      // Strip the part of etcd's missing-hash error that names a restore-only option.
       throw new IOException(
           String.valueOf(e.getMessage()).replaceFirst(".*--skip-hash-check=false: ", ""), e);
     }

@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring completion}. */
+/** The {@code mooring completion} command. */
 @CommandLine.Command(
     name = "completion",
     description = {
@@ -41,7 +41,7 @@ final class CompletionCommand implements Command {
     return 0;
   }
 
-  /** Adds the options that picocli does not parse: the help, and the flags of the server. */
+  /** Adds the options that picocli does not parse: {@code --help} and the server flags. */
   private static void complete(CommandLine command) {
     CommandSpec spec = command.getCommandSpec();
     spec.addOption(OptionSpec.builder("--help").build());

@@ -24,8 +24,8 @@ import java.util.StringJoiner;
 import picocli.CommandLine;
 
 /**
- * The command {@code mooring config}. It shows and checks the settings that a start would have, and
- * writes the sample file and the reference page from the {@link FlagCatalogue}.
+ * The {@code mooring config} commands. They show and validate the settings that a member would
+ * start with, and generate the sample file and the reference page from the {@link FlagCatalogue}.
  */
 @CommandLine.Command(
     name = "config",
@@ -41,7 +41,7 @@ final class ConfigCommand {
 
   private static final int VALUE_WIDTH = 40;
 
-  /** A command that takes the flags of a member. */
+  /** A command that accepts a member's flags. */
   abstract static class WithServerFlags implements Command {
 
     private List<String> flags = List.of();
@@ -181,7 +181,7 @@ final class ConfigCommand {
     return value.isEmpty() ? "-" : value;
   }
 
-  /** Returns a configuration file in which every setting is a comment with its default. */
+  /** Returns a configuration file that lists every setting with its default, commented out. */
   static String sample() {
     StringBuilder out = new StringBuilder();
     out.append(
@@ -210,7 +210,7 @@ final class ConfigCommand {
         : "'" + flag.defaultValue().replace("'", "''") + "'";
   }
 
-  /** Returns the reference of all flags as Markdown. */
+  /** Returns the flag reference as Markdown. */
   static String reference() {
     StringBuilder out = new StringBuilder();
     out.append(

@@ -9,7 +9,7 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring help}. */
+/** The {@code mooring help} command. */
 @CommandLine.Command(name = "help", description = "List all commands, or show help for one.")
 final class HelpCommand implements Command {
 

@@ -12,7 +12,7 @@ import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Parameters;
 
-/** The {@link StartTraining} as a command. Only the launcher and the packages have a use for it. */
+/** Runs {@link StartTraining}. This hidden command is only for the launcher and for packaging. */
 @CommandLine.Command(
     name = "rehearse",
     hidden = true,
@@ -50,7 +50,7 @@ final class RehearseCommand implements Command {
     return 0;
   }
 
-  /** The start of the JVM is most of the time of these commands, so it should know them, too. */
+  /** Includes the client commands in the training, because JVM startup dominates their run time. */
   private static void runCommands(String url, Invocation outer) {
     PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream());
     Invocation quiet =

@@ -5,7 +5,7 @@ import io.mooring.config.Flag.Group;
 import io.mooring.config.Flag.Treatment;
 import io.mooring.config.FlagCatalogue;
 
-/** The text of {@code mooring help start}, with every flag of the catalogue. */
+/** The text of {@code mooring help start}, which lists every flag in the {@link FlagCatalogue}. */
 final class ServerHelp {
 
   private static final int HELP_COLUMN = 48;
@@ -13,7 +13,7 @@ final class ServerHelp {
 
   private ServerHelp() {}
 
-  /** The whole text, with a newline at its end. */
+  /** Returns the help text, including a trailing newline. */
   static String text() {
     StringBuilder out = new StringBuilder();
     out.append(
@@ -73,7 +73,7 @@ final class ServerHelp {
     out.append('\n');
   }
 
-  /** Appends words; a line that would be too long continues in the help column. */
+  /** Appends words, wrapping long lines to the help column. */
   private static void append(StringBuilder out, String words, int lineStart) {
     int begin = lineStart;
     for (String word : words.split(" ", -1)) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** The command {@code mooring sim}, which runs a {@link Simulation}. */
+/** The {@code mooring sim} command, which runs a {@link Simulation}. */
 @CommandLine.Command(
     name = "sim",
     description = {
@@ -83,9 +83,11 @@ final class SimCommand implements Command {
     engine = name;
   }
 
-  /** A wrong value has exit code 2 here, since 1 says that a guarantee is broken. */
+  /**
+   * Parses a number. An invalid value exits with 2, because 1 means that a guarantee was violated.
+   */
   private static long number(String name, String text, long min) {
-    // Up to 18 digits, so that no sum of a seed and a number of runs overflows.
+    // At most 18 digits, so that the seed plus the number of runs cannot overflow.
     if (!text.matches("\\d{1,18}") || Long.parseLong(text) < min) {
       throw UsageException.syntax("sim: --" + name + " must be a positive number");
     }

@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** What a start would make of some settings, and of the data directory that they name. */
+/** Predicts how a member would start with the given settings and their data directory. */
 final class StartPreview {
 
   private static final String UNKNOWN = "unknown";
@@ -28,18 +28,20 @@ final class StartPreview {
   final List<String> notes = new ArrayList<>();
   final List<String> warnings = new ArrayList<>();
 
-  /** The engine of the start; "unknown" if that depends on a directory that cannot be read. */
+  /**
+   * The engine that the member would use, or "unknown" if that depends on an unreadable directory.
+   */
   String engine;
 
-  /** The place that decides the engine. */
+  /** Where the choice of engine comes from. */
   String engineOrigin;
 
   private boolean formatKnown = true;
 
   /**
-   * Reads the settings. Changes no file.
+   * Reads the settings without modifying any file.
    *
-   * @throws ConfigException for a setting that a start refuses
+   * @throws ConfigException if startup would reject a setting
    */
   StartPreview(CommandLineParser.Parsed parsed, Map<String, String> environment, Engines engines) {
     settings = Settings.resolve(parsed.flags(), environment);
@@ -54,11 +56,14 @@ final class StartPreview {
       noteHeapLimit(engines.provider(engine));
     }
     if (!config.disk().engineOptions().entries().isEmpty()) {
-      engines.configure(config); // checks the options
+      engines.configure(config); // validates the engine options
     }
   }
 
-  /** Also reads the files that the settings name, and the store if it is to move to the heap. */
+  /**
+   * Checks the files that the settings refer to. Also reads the store if startup would convert it
+   * to an on-heap engine.
+   */
   void checkFiles(Engines engines) {
     StartCheck check = new StartCheck(config, warnings::add, notes::add);
     check.checkFiles();
@@ -68,7 +73,7 @@ final class StartPreview {
     }
   }
 
-  /** Only a note, since the member may get another heap than this command. */
+  /** Adds a note, not a warning, because the member's heap size may differ from this command's. */
   private void noteHeapLimit(EngineProvider provider) {
     long heapBytes = Resources.PROCESS.heapBytes();
     long limitBytes = provider.defaultQuotaBytes(heapBytes);
@@ -82,7 +87,7 @@ final class StartPreview {
   }
 
   private void readDataDirectory(Engines engines) {
-    // A user who only wants to look may not be allowed into the directory.
+    // A user who is only inspecting the settings may not have access to the directory.
     Path format = DataFile.FORMAT.in(config.dataDir());
     if (!Files.isReadable(format) && !Files.notExists(format)) {
       notes.add(
@@ -97,7 +102,7 @@ final class StartPreview {
         return;
       }
       setEngine(MemberFolder.engine(config));
-      engines.provider(stored.engine()); // a start needs it, also to convert the store
+      engines.provider(stored.engine()); // startup needs this engine, if only to convert the store
       if (!engine.equals(stored.engine())) {
         notes.add("startup will convert the store from " + stored.engine() + " to " + engine);
       }
@@ -108,7 +113,7 @@ final class StartPreview {
     }
   }
 
-  /** Records the engine that the data directory decides; one that a setting names stays. */
+  /** Records the engine that the data directory implies, unless a setting specifies one. */
   private void setEngine(String ofDirectory) {
     if (!config.disk().engineGiven()) {
       engine = ofDirectory;

@@ -5,7 +5,7 @@ import io.mooring.cli.command.Invocation;
 import io.mooring.cli.process.Program;
 import picocli.CommandLine;
 
-/** The command {@code mooring version}, which prints what {@code mooring --version} does. */
+/** The {@code mooring version} command, which is equivalent to {@code mooring --version}. */
 @CommandLine.Command(
     name = "version",
     description = "Print the Mooring, etcd API and Java versions, and the storage engines.")

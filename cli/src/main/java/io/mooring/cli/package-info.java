@@ -1,6 +1,6 @@
 /**
- * The list of the program's commands, and those that need no package of their own. Internal: not a
- * supported API.
+ * The command registry, and the commands that need no package of their own. Start with {@link
+ * io.mooring.cli.Commands}. Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.cli;

@@ -10,17 +10,17 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 import picocli.CommandLine;
 
-/** The commands of {@code mooring alarm}. */
+/** The {@code mooring alarm} commands. */
 @CommandLine.Command(
     name = "alarm",
     description = "List and disarm alarms. An active alarm makes the cluster reject writes.",
     subcommands = {AlarmCommand.ListAlarms.class, AlarmCommand.Disarm.class})
 public final class AlarmCommand {
 
-  /** Does something with each alarm, and prints a line for it. */
+  /** Processes each active alarm and prints a line for it. */
   abstract static class Action extends AdminCommand {
 
-    /** Returns the end of the alarm's line. */
+    /** Processes an alarm and returns the text to append to its output line. */
     abstract String handle(RemoteCluster cluster, Alarm alarm);
 
     @Override

@@ -18,7 +18,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring compact}: etcdctl's {@code compaction}. */
+/** The {@code mooring compact} command, which corresponds to etcdctl's {@code compaction}. */
 @CommandLine.Command(
     name = "compact",
     aliases = "compaction",
@@ -52,7 +52,7 @@ public final class CompactCommand extends AdminCommand {
     try {
       await(cluster.transport().call(Call.of(Rpc.COMPACT, request)));
     } catch (MooringException e) {
-      // Without writes in between, the second "compact current" finds its work done.
+      // Repeating "compact current" with no writes in between is not an error.
       if (e.reason() != MooringException.Reason.COMPACTED || !word.equals("current")) {
         throw e;
       }

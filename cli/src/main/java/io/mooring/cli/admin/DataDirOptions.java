@@ -9,7 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that name the data directory of a stopped member. */
+/** The options that locate a stopped member's data directory. */
 final class DataDirOptions {
 
   @Option(

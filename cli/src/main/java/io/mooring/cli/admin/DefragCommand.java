@@ -17,7 +17,7 @@ import java.util.Locale;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** The command {@code mooring defrag}, which defragments one member after another. */
+/** The {@code mooring defrag} command, which defragments members one at a time. */
 @CommandLine.Command(
     name = "defrag",
     description = {
@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
     })
 public final class DefragCommand extends ClientCommand {
 
-  /** The default for one member, which rewrites its whole store. */
+  /** The default timeout per member, which must allow for rewriting its entire store. */
   private static final Duration TIMEOUT = Duration.ofMinutes(30);
 
   @Option(

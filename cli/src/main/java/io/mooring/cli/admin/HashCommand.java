@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** The command {@code mooring member hash}: etcdctl's {@code endpoint hashkv --cluster}. */
+/**
+ * The {@code mooring member hash} command, which corresponds to etcdctl's {@code endpoint hashkv
+ * --cluster}.
+ */
 @CommandLine.Command(
     name = "hash",
     description = {
@@ -36,7 +39,7 @@ import picocli.CommandLine.Option;
     })
 final class HashCommand extends AdminCommand {
 
-  /** The default for the hash itself, for which a member reads its whole store. */
+  /** The default timeout for the hash request, which makes a member read its entire store. */
   private static final Duration TIMEOUT = Duration.ofMinutes(30);
 
   @Option(

@@ -22,7 +22,7 @@ import java.util.TreeSet;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** The command {@code mooring init}. */
+/** The {@code mooring init} command. */
 @CommandLine.Command(
     name = "init",
     customSynopsis = "mooring init [--command-timeout DURATION] [member flags]",

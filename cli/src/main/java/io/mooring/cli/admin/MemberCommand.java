@@ -23,7 +23,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code mooring member}, and {@code mooring move-leader}. */
+/** The {@code mooring member} commands and {@code mooring move-leader}. */
 @CommandLine.Command(
     name = "member",
     description = "Manage cluster membership.",
@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class MemberCommand {
 
-  /** A change of the membership. */
+  /** A command that changes the membership. */
   abstract static class Change extends AdminCommand {
 
     @Override
@@ -59,13 +59,13 @@ public final class MemberCommand {
     }
   }
 
-  /** A change of one existing member. */
+  /** A command that acts on one existing member. */
   abstract static class Action extends Change {
 
     @Parameters(index = "0", paramLabel = "MEMBER", description = "Member name, ID or peer URL")
     private String word = "";
 
-    /** Makes the change, and returns the end of a sentence about the member. */
+    /** Makes the change and returns the outcome, which is printed after the member's name. */
     abstract String change(Cluster cluster, Roster roster, Member member);
 
     @Override
@@ -81,7 +81,7 @@ public final class MemberCommand {
     }
   }
 
-  /** The option {@code --peer-urls}. A mixin of picocli. */
+  /** A picocli mixin for {@code --peer-urls}. */
   static final class PeerUrls {
 
     @Option(
@@ -92,7 +92,10 @@ public final class MemberCommand {
         description = "Peer URLs of the member, such as https://10.0.0.4:2380")
     private String text = "";
 
-    /** A server takes any text in an update, and the member would be cut off. */
+    /**
+     * Returns the validated URLs. A server accepts any text in a member update, and an invalid URL
+     * would make the member unreachable.
+     */
     List<String> get() {
       List<String> urls = Stream.of(text.split(",", -1)).map(String::strip).toList();
       if (!urls.stream().allMatch(url -> url.matches("https?://[^/\\s]+:\\d+|unixs?:\\S+"))) {
@@ -217,7 +220,10 @@ public final class MemberCommand {
       }
     }
 
-    /** A member that joins finds the others by their URLs, so an id may stand for a name. */
+    /**
+     * Returns the new member's {@code --initial-cluster}. A joining member finds its peers by URL,
+     * so an ID can substitute for a name.
+     */
     private String initialCluster(Roster roster, List<String> urls) {
       List<String> entries = new ArrayList<>();
       for (Member member : roster.members()) {
@@ -274,7 +280,9 @@ public final class MemberCommand {
     }
   }
 
-  /** The command {@code mooring move-leader}. Unlike etcdctl's, it finds the leader itself. */
+  /**
+   * The {@code mooring move-leader} command. Unlike etcdctl's, it locates the leader automatically.
+   */
   @CommandLine.Command(name = "move-leader", description = "Transfer leadership to another member.")
   public static final class MoveLeader extends Action {
 

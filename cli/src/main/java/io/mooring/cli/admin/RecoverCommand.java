@@ -17,8 +17,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The command {@code mooring recover}. Its confirmation names the member, so that one command line
- * that is run on every machine cannot make a cluster of each.
+ * The {@code mooring recover} command. The confirmation must name the member, so that running the
+ * same command line on every machine cannot turn each member into a separate cluster.
  */
 @CommandLine.Command(
     name = "recover",

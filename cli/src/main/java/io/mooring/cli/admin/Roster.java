@@ -19,19 +19,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The members of a cluster, as an operator names them. A member has no name before its first start,
- * and several may have the same.
+ * A cluster's member list, with lookup by name, ID or peer URL. A member has no name until it first
+ * starts, and names need not be unique.
  *
- * @param members by name
+ * @param members sorted by name
  */
 record Roster(RemoteCluster cluster, List<Member> members) {
 
-  /** Reads the current members, which needs a leader. */
+  /** Reads the member list linearizably, which requires a leader. */
   static Roster read(RemoteCluster cluster) {
     return read(cluster, true);
   }
 
-  /** Reads the members that the connected one knows. */
+  /** Reads the connected member's local member list, which may be stale. */
   static Roster readLocal(RemoteCluster cluster) {
     return read(cluster, false);
   }
@@ -49,22 +49,22 @@ record Roster(RemoteCluster cluster, List<Member> members) {
     return Long.toHexString(member.getID());
   }
 
-  /** Returns name and id, for a sentence. */
+  /** Returns a member's name and ID for use in messages. */
   static String label(Member member) {
     return member.getName().isEmpty()
         ? id(member)
         : SafeText.of(member.getName()) + " (" + id(member) + ")";
   }
 
-  /** Returns the member's name if that stands for it alone, and otherwise its id. */
+  /** Returns the member's name if it is unambiguous, or else its ID. */
   String uniqueName(Member member) {
     return matches(member.getName()).equals(List.of(member)) ? member.getName() : id(member);
   }
 
   /**
-   * Returns the member with this name, id or peer URL.
+   * Returns the member with this name, ID or peer URL.
    *
-   * @throws StartException unless there is exactly one
+   * @throws StartException unless exactly one member matches
    */
   Member find(String word) {
     List<Member> found = matches(word);
@@ -96,7 +96,7 @@ record Roster(RemoteCluster cluster, List<Member> members) {
         .toList();
   }
 
-  /** Returns a URL at which the leader answers. */
+  /** Returns a URL at which the leader responds. */
   String leaderUrl() {
     long leaderId = await(cluster.client().cluster().status()).leaderId();
     return members.stream()
@@ -108,7 +108,10 @@ record Roster(RemoteCluster cluster, List<Member> members) {
                 new StartException("the leader is unreachable; add its client URL to --endpoints"));
   }
 
-  /** Tries the advertised URLs, and then the given endpoints, which may be the only way there. */
+  /**
+   * Returns a URL at which the member responds. Tries its advertised URLs first, then the
+   * configured endpoints, which may be the only way to reach it.
+   */
   Optional<String> answeringUrl(Member member) {
     return Stream.concat(member.getClientURLsList().stream(), cluster.endpoints().stream())
         .distinct()
@@ -124,7 +127,7 @@ record Roster(RemoteCluster cluster, List<Member> members) {
     }
   }
 
-  /** Says what to do about the voters that do not answer. */
+  /** Returns advice on what to do about unreachable voting members. */
   String adviseOnAbsent() {
     List<String> lines =
         members.stream()

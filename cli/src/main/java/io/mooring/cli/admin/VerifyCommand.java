@@ -7,7 +7,7 @@ import io.mooring.member.bootstrap.StoppedMember.Survivor;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
-/** The command {@code mooring verify}. */
+/** The {@code mooring verify} command. */
 @CommandLine.Command(
     name = "verify",
     description = {

@@ -1,6 +1,6 @@
 /**
- * The commands that maintain a cluster: its members, alarms and history. Internal: not a supported
- * API.
+ * Commands for cluster maintenance, such as membership, alarms, compaction and recovery. Start with
+ * {@link io.mooring.cli.admin.MemberCommand}. Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.cli.admin;

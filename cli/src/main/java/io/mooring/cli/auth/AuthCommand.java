@@ -11,7 +11,7 @@ import io.vertx.core.json.JsonObject;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
-/** The group {@code mooring auth}. */
+/** The {@code mooring auth} commands. */
 @CommandLine.Command(
     name = "auth",
     description = "Enable or disable authentication, and inspect permissions.",

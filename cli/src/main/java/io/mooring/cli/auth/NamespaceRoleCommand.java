@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring auth namespace}. It works with etcd, too. */
+/** The {@code mooring auth namespace} command. It also works with etcd. */
 @CommandLine.Command(
     name = "namespace",
     description = {

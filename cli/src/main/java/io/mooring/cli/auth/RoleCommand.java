@@ -20,7 +20,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code mooring role}, with the arguments of etcdctl's. */
+/** The {@code mooring role} commands, which take the same arguments as etcdctl's. */
 @CommandLine.Command(
     name = "role",
     description = "Manage roles and their permissions.",
@@ -45,7 +45,7 @@ public final class RoleCommand {
             Hints.command("role add", role));
   }
 
-  /** A command about one role. */
+  /** A command that acts on one role. */
   abstract static class Action extends AdminCommand {
 
     @Parameters(index = "0", paramLabel = "ROLE", description = "Role name")
@@ -145,7 +145,7 @@ public final class RoleCommand {
               .orElseThrow(
                   () -> UsageException.invalid("TYPE", type, "must be read, write or readwrite"));
       if (flags.isEmptyPrefix(key)) {
-        // An unset variable in a script must not grant everything.
+        // An unset shell variable must not grant access to all keys.
         throw UsageException.invalid("the prefix is empty; to select all keys, use '' --from-key");
       }
       Permission permission = Permission.of(access, flags.range(key, end));

@@ -10,12 +10,15 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 
-/** A role with its permissions, in the words with which they are granted. */
+/** Describes a role and its permissions in the terms used to grant them. */
 record RoleDescription(String role, List<Permission> permissions) {
 
   private static final String ROOT = "root";
 
-  /** The role root may be granted without having been added, and its permissions do not count. */
+  /**
+   * Reads a role's permissions. The root role always has full access: it can be granted without
+   * having been created, and its stored permissions are ignored.
+   */
   static RoleDescription read(Auth auth, String role) {
     return new RoleDescription(
         role,

@@ -27,7 +27,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code mooring user}, with the arguments of etcdctl's. */
+/** The {@code mooring user} commands, which take the same arguments as etcdctl's. */
 @CommandLine.Command(
     name = "user",
     description = "Manage users, their passwords and their roles.",
@@ -42,7 +42,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class UserCommand {
 
-  /** A command about one user. */
+  /** A command that acts on one user. */
   abstract static class Action extends AdminCommand {
 
     @Parameters(index = "0", paramLabel = "USER", description = "User name")
@@ -73,10 +73,10 @@ public final class UserCommand {
     }
   }
 
-  /** Where a new password comes from. A mixin of picocli. */
+  /** A picocli mixin that reads a new password from a prompt or from standard input. */
   static final class NewPassword {
 
-    /** Far above what a server accepts. An endless input must not fill the heap. */
+    /** Keeps endless input from filling the heap. Servers accept far less. */
     private static final int MAX_BYTES = 4_096;
 
     @Option(
@@ -128,7 +128,7 @@ public final class UserCommand {
       ByteArrayOutputStream line = new ByteArrayOutputStream();
       try {
         for (int next = in.read(); next >= 0; next = in.read()) {
-          // In UTF-16 this byte may be half of another character, so all of the input is read.
+          // In UTF-16 this byte may be half of another character, so read to the end of the input.
           if (next == '\n' && !ByteOrderMark.isUtf16(line.toByteArray())) {
             break;
           }
@@ -269,7 +269,7 @@ public final class UserCommand {
     }
   }
 
-  /** A command about one role of a user. */
+  /** A command that acts on one of a user's roles. */
   abstract static class RoleAction extends Action {
 
     @Parameters(index = "1", paramLabel = "ROLE", description = "Role name")

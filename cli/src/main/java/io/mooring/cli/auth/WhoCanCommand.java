@@ -26,9 +26,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
 /**
- * The command {@code mooring auth who-can}. It reads users and roles from a cluster, and asks the
- * same {@link Authorizer} as the server which of them may read or write a key. This works with
- * etcd, too.
+ * The {@code mooring auth who-can} command. It fetches the cluster's users and roles, and evaluates
+ * access to a key with the same {@link Authorizer} as the server. It also works with etcd.
  */
 @CommandLine.Command(
     name = "who-can",
@@ -67,7 +66,7 @@ final class WhoCanCommand implements Command {
     }
   }
 
-  /** Reads the users and roles of the cluster. */
+  /** Reads the cluster's users and roles. */
   private static AuthTable readTable(RemoteCluster cluster) {
     Auth auth = cluster.client().auth();
     AuthTable table =

@@ -1,4 +1,7 @@
-/** The commands for users, roles and permissions. Internal: not a supported API. */
+/**
+ * Commands for users, roles and permissions. Start with {@link io.mooring.cli.auth.AuthCommand}.
+ * Internal: not a supported API.
+ */
 @NullMarked
 package io.mooring.cli.auth;
 

@@ -1,4 +1,7 @@
-/** {@code mooring cert}, which makes and renews certificates. Internal: not a supported API. */
+/**
+ * The {@code mooring cert} commands, which create and renew certificates. Start with {@link
+ * io.mooring.cli.cert.CertDirectory}. Internal: not a supported API.
+ */
 @NullMarked
 package io.mooring.cli.cert;
 
