@@ -22,7 +22,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code mooring cert}, which work on a {@link CertDirectory}. */
+/** The {@code mooring cert} commands, which operate on a {@link CertDirectory}. */
 @CommandLine.Command(
     name = "cert",
     description = {
@@ -35,7 +35,7 @@ public final class CertCommand {
 
   private static final int MAX_DAYS = 3_650;
 
-  /** Makes CAs and a member's certificates for 127.0.0.1, and returns that member's directory. */
+  /** Creates the CAs and member certificates for 127.0.0.1, and returns the member's directory. */
   public static Path forLoopback(Path root) {
     CertDirectory directory = new CertDirectory(root, root.resolve(CertDirectory.AUTHORITY));
     Map<String, List<String>> member = Map.of("loopback", List.of("127.0.0.1"));
@@ -49,7 +49,7 @@ public final class CertCommand {
     return directory.member("loopback");
   }
 
-  /** What the three have in common. */
+  /** The options and error handling that the subcommands share. */
   abstract static class Action implements Command {
 
     @Option(
@@ -156,7 +156,7 @@ public final class CertCommand {
     }
   }
 
-  /** Returns the names, with the hosts of members. */
+  /** Parses the arguments into a map from name to hosts. Only members have hosts. */
   private static Map<String, List<String>> subjects(List<String> words, boolean member) {
     Map<String, List<String>> subjects = new LinkedHashMap<>();
     for (String word : words) {

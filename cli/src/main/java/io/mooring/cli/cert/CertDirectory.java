@@ -14,17 +14,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The files of {@code mooring cert}. There are two CAs: one for clients and the URLs that they use,
- * one for the members among themselves. So a client's certificate is of no use on a peer URL.
+ * The directory layout of {@code mooring cert}. There are two CAs: one for clients and client URLs,
+ * and one for peer connections. A client certificate is therefore not accepted on a peer URL.
  *
  * <pre>
  *   certs/authority/     the keys of both CAs, unless they are kept elsewhere
- *   certs/m1/            what member m1 needs
- *   certs/clients/ann/   what the client ann needs
+ *   certs/m1/            the files for member m1
+ *   certs/clients/ann/   the files for client ann
  * </pre>
  *
- * @param root the directory {@code certs}
- * @param cas the directory of the CAs
+ * @param root the {@code certs} directory
+ * @param cas the directory that contains the CAs
  */
 record CertDirectory(Path root, Path cas) {
 
@@ -70,9 +70,9 @@ record CertDirectory(Path root, Path cas) {
   }
 
   /**
-   * Reads a CA, also one that has expired.
+   * Reads a CA, even if it has expired.
    *
-   * @throws StartException if it is not there
+   * @throws StartException if the CA does not exist
    */
   CertificateAuthority readCa(String ca) {
     if (!hasCa(ca)) {
@@ -85,7 +85,10 @@ record CertDirectory(Path root, Path cas) {
     return new CertificateAuthority(CertifiedKey.read(caCertificate(ca), caKey(ca), begin));
   }
 
-  /** Refuses to create a CA beside certificates that another one has signed. */
+  /**
+   * Fails if the CA is missing but appears to have signed existing certificates, which a new CA
+   * would not match.
+   */
   void checkCreatable(String ca) throws IOException {
     boolean lost =
         subjects().stream().anyMatch(subject -> Files.exists(subject.resolve(ca + ".crt")))

@@ -20,10 +20,10 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Makes new certificates in a {@link CertDirectory}, and prints the flags that use them. */
+/** Issues new certificates in a {@link CertDirectory}, and prints the flags needed to use them. */
 final class CertIssuer {
 
-  /** A member also serves the clients on its own machine. */
+  /** Added to server certificates, because a member also serves clients on its own machine. */
   private static final List<String> LOCAL_HOSTS = List.of("localhost", "127.0.0.1", "::1");
 
   private final CertDirectory directory;
@@ -33,10 +33,10 @@ final class CertIssuer {
   private final PrintStream out;
 
   /**
-   * Prepares the certificates.
+   * Creates an issuer.
    *
-   * @param subjects names, with the hosts of members
-   * @param now begin of their validity
+   * @param subjects maps each name to its hosts, which only members have
+   * @param now the start of the validity period
    */
   CertIssuer(
       CertDirectory directory,
@@ -86,7 +86,10 @@ final class CertIssuer {
     return "--certs-dir " + Hints.quote(target.toString());
   }
 
-  /** No existing member would accept a client of a new CA, so that must be asked for. */
+  /**
+   * Issues client certificates. A missing CA is created only if {@code newCa} is set, because no
+   * existing member would trust it.
+   */
   void clients(boolean newCa) throws IOException {
     List<Path> made = newDirectories(directory::client);
     directory.checkCreatable(CLIENT_CA);
@@ -116,7 +119,7 @@ final class CertIssuer {
     out.println();
   }
 
-  /** Returns the directories of all names, which must not exist yet. */
+  /** Returns each subject's directory, and fails if any of them already exists. */
   private List<Path> newDirectories(Function<String, Path> place) {
     List<Path> targets = subjects.keySet().stream().map(place).toList();
     for (Path target : targets) {

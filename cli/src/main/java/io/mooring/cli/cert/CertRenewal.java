@@ -21,13 +21,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The command {@code mooring cert renew}. Keys and names stay, so each certificate can be replaced
- * by itself while its member runs. A CA that would expire before the new certificates is renewed in
- * the same way; what it has signed stays valid.
+ * Implements {@code mooring cert renew}. Keys and names are unchanged, so each certificate can be
+ * replaced independently while its member is running. A CA that would expire before the new
+ * certificates is renewed in the same way, and the certificates that it has signed remain valid.
  */
 final class CertRenewal {
 
-  /** The CA of each file of a member or client. */
+  /** Maps each certificate file name to the CA that signs it. */
   private static final Map<String, String> ISSUERS =
       new TreeMap<>(
           Map.of(
@@ -40,7 +40,7 @@ final class CertRenewal {
   private final Duration validity;
   private final Map<String, CertificateAuthority> cas = new HashMap<>();
 
-  /** The new texts of files. None is written until all are known. */
+  /** The new contents of each file. Nothing is written until all of them have been computed. */
   private final Map<Path, String> changes = new LinkedHashMap<>();
 
   CertRenewal(CertDirectory directory, Instant now, Duration validity) {
@@ -52,7 +52,7 @@ final class CertRenewal {
   /**
    * Renews certificates.
    *
-   * @param names of members and clients; empty for all
+   * @param names the members and clients to renew, or empty for all
    */
   void run(Set<String> names, PrintStream out) throws IOException {
     for (Path subject : select(names)) {
@@ -106,7 +106,7 @@ final class CertRenewal {
       X509Certificate trusted = CertifiedKey.readCertificate(copy);
       X509Certificate current = ca.key().certificate();
       if (trusted.getPublicKey().equals(current.getPublicKey()) && !trusted.equals(current)) {
-        // Other CAs may have been appended.
+        // Replace only this certificate, because the file may also contain other CAs.
         String text = Files.readString(copy);
         changes.put(copy, text.replace(CertifiedKey.pem(trusted), CertifiedKey.pem(current)));
       }
@@ -124,7 +124,10 @@ final class CertRenewal {
     return new CertificateAuthority(new CertifiedKey(ca.key().key(), List.of(renewed)));
   }
 
-  /** A member may read the file at any moment, and must still be allowed to. */
+  /**
+   * Replaces a file atomically and preserves its permissions, because a member may read it at any
+   * time.
+   */
   private static void replace(Path file, String text) throws IOException {
     Path real = file.toRealPath();
     Path next = real.resolveSibling(real.getFileName() + ".new");

@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code mooring cluster}. Each one ends, and the members keep running. */
+/** The {@code mooring cluster} commands. The members keep running after a command exits. */
 @CommandLine.Command(
     name = "cluster",
     description = {
@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class ClusterCommand {
 
-  /** A command for the cluster of a directory. */
+  /** A command that acts on the cluster in {@code --dir}. */
   abstract static class Action implements Command {
 
     @Option(
@@ -74,7 +74,10 @@ public final class ClusterCommand {
       return 0;
     }
 
-    /** A cluster keeps its members and ports. What is stopped may get other flags and engines. */
+    /**
+     * Applies the options to an existing cluster. Its size and ports are fixed. Flags and engines
+     * can change only for stopped members.
+     */
     private LocalCluster continued(LocalCluster existing, List<String> flags) {
       refuseDifference(options, existing);
       LocalCluster cluster = existing;
@@ -114,7 +117,10 @@ public final class ClusterCommand {
     }
   }
 
-  /** A command for a cluster that exists. Scripts may pass it what they pass to start. */
+  /**
+   * A command that acts on an existing cluster. It accepts the options of {@code start}, so that
+   * scripts can pass the same ones to every command.
+   */
   abstract static class OnExisting extends Action {
 
     final ClusterOptions options = new ClusterOptions();
@@ -145,7 +151,9 @@ public final class ClusterCommand {
     }
   }
 
-  /** A command that starts no member. It names the options that do not describe the cluster. */
+  /**
+   * A command that starts no member. It reports options that don't match the cluster as ignored.
+   */
   abstract static class WithoutStart extends OnExisting {
 
     @Option(names = "--storage-engine", hidden = true)
@@ -190,7 +198,7 @@ public final class ClusterCommand {
     }
   }
 
-  /** The argument of a command for one member. A mixin of picocli. */
+  /** A picocli mixin for the argument that selects one member. */
   static final class MemberArgument {
 
     int number;

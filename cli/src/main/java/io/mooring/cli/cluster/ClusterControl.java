@@ -32,8 +32,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts, stops and shows the members of a {@link LocalCluster}, each a process of its own. All
- * methods block, and throw a {@link StartException} when they fail.
+ * Starts, stops and lists the members of a {@link LocalCluster}, each of which runs in its own
+ * process. All methods block, and throw {@link StartException} on failure.
  */
 final class ClusterControl {
 
@@ -47,7 +47,7 @@ final class ClusterControl {
   private final PrintStream out;
   private final Map<String, String> environment;
 
-  /** The sizes of the log files before this command started their members. */
+  /** The size of each member's log file before this command started the member. */
   private final Map<LocalMember, Long> earlierLogBytes = new HashMap<>();
 
   ClusterControl(LocalCluster cluster, Invocation invocation) {
@@ -58,10 +58,10 @@ final class ClusterControl {
   }
 
   /**
-   * Saves the cluster, and starts the members that do not run. A start that fails is undone, except
-   * for the log files.
+   * Saves the cluster definition and starts all stopped members. A failed startup is rolled back,
+   * but the log files are kept.
    *
-   * @param saved what the directory holds so far; null for a new cluster
+   * @param saved the previously saved definition, or null for a new cluster
    */
   void start(@Nullable LocalCluster saved) {
     MemberConfigs configs = MemberConfigs.of(cluster, environment);
@@ -85,7 +85,7 @@ final class ClusterControl {
       stopped.forEach(member -> started.add(launch(member)));
       awaitReady(cluster.members());
     } catch (StartException e) {
-      stop(started); // half a cluster would occupy the ports and be useless
+      stop(started); // a partial cluster would be useless but still occupy the ports
       if (saved == null) {
         created.forEach(ClusterControl::delete);
       } else {
@@ -103,7 +103,7 @@ final class ClusterControl {
     out.print(cluster.shellLines());
   }
 
-  /** Prints the table, and returns whether all members run. */
+  /** Prints the member table, and returns whether all members are running. */
   boolean status() {
     show();
     return cluster.running().equals(cluster.members());
@@ -139,9 +139,9 @@ final class ClusterControl {
   }
 
   /**
-   * Saves the cluster, and restarts a member.
+   * Saves the cluster definition and restarts a member.
    *
-   * @param saved what the directory holds so far, and again if the member refuses to start
+   * @param saved the previously saved definition, which is restored if the member exits on startup
    */
   void restart(int number, LocalCluster saved) {
     LocalMember member = cluster.member(number);
@@ -202,7 +202,7 @@ final class ClusterControl {
     }
   }
 
-  /** Waits until each member responds and knows a leader, or until the process of one has ended. */
+  /** Waits until every member responds and has a leader. Fails if one of the processes exits. */
   private void awaitReady(List<LocalMember> members) {
     long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(READY_LIMIT_MS);
     try (RemoteCluster remote = connect()) {
@@ -215,7 +215,7 @@ final class ClusterControl {
                 "cluster: no leader was elected within a minute; see the log files in "
                     + cluster.directory());
           }
-          // One request at a time; the processes are checked in the meantime.
+          // Keep only one request in flight, and check the processes while it is pending.
           status = status.isDone() ? status(remote, member) : status;
           remote.pause(POLL_MS);
         }
@@ -245,7 +245,7 @@ final class ClusterControl {
     }
   }
 
-  /** The end of a member's log, without the lines of its earlier starts. */
+  /** Returns the last lines of a member's log, excluding those from earlier runs. */
   private String tail(LocalMember member) {
     try (InputStream log = Files.newInputStream(member.logFile())) {
       log.skipNBytes(earlierLogBytes.getOrDefault(member, 0L));
@@ -260,7 +260,9 @@ final class ClusterControl {
     return new RemoteCluster(Map.of("endpoints", cluster.endpoints()), STATUS_LIMIT);
   }
 
-  /** The status is null if the member does not respond, or requires credentials. */
+  /**
+   * A member's reply. {@code status} is null if the member is unresponsive or requires credentials.
+   */
   private record Reply(@Nullable MemberStatus status, boolean needsCredentials) {}
 
   private static CompletableFuture<Reply> status(RemoteCluster remote, LocalMember member) {
@@ -295,7 +297,7 @@ final class ClusterControl {
     }
   }
 
-  /** The process is null when the member is not running. */
+  /** Returns a member's table row. {@code process} is null if the member is not running. */
   private static List<String> row(
       LocalMember member, @Nullable ProcessHandle process, Reply reply) {
     MemberStatus status = reply.status();

@@ -17,7 +17,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The options of a new cluster, for {@code cluster start} and {@code demo}. A mixin of picocli. */
+/** A picocli mixin with the cluster options of {@code cluster start} and {@code demo}. */
 @CommandLine.Command(
     footer =
         "Flags after -- are passed to every member (see mooring help start). For a listener flag"
@@ -27,10 +27,10 @@ final class ClusterOptions {
 
   private static final int DEFAULT_MEMBERS = 3;
 
-  /** Number of members; 0 if not given. */
+  /** The number of members, or 0 if unspecified. */
   private int members;
 
-  /** One engine for all members, or one for each; empty if not given. */
+  /** Either one engine for all members, or one per member. Empty if unspecified. */
   private List<String> engines = List.of();
 
   private @Nullable Integer portOffset;
@@ -81,14 +81,14 @@ final class ClusterOptions {
     portOffset = (int) Values.number("port-offset", text, 0, LocalCluster.MAX_PORT_OFFSET);
   }
 
-  /** Keeps the words after {@code --}, and returns those before it. */
+  /** Stores the arguments after {@code --} as server flags, and returns those before it. */
   List<String> takeServerFlags(List<String> words) {
     int end = words.indexOf("--");
     flags = end < 0 ? List.of() : words.subList(end + 1, words.size());
     return end < 0 ? words : words.subList(0, end);
   }
 
-  /** Returns the cluster that the options describe, with defaults for what they leave open. */
+  /** Returns the cluster that the options describe, using defaults for unspecified values. */
   LocalCluster cluster(Path directory) {
     return cluster(directory, List.of(defaultEngine()));
   }
@@ -96,7 +96,7 @@ final class ClusterOptions {
   /**
    * Returns the cluster that the options describe.
    *
-   * @param defaultEngines the members take these in turn, unless the options name engines
+   * @param defaultEngines assigned to the members round-robin, unless the options specify engines
    */
   LocalCluster cluster(Path directory, List<String> defaultEngines) {
     refuseExtra(arguments, 0);
@@ -111,17 +111,19 @@ final class ClusterOptions {
     return !engines.isEmpty();
   }
 
-  /** Returns the engine that the options name for a member, or else the one that it has. */
+  /** Returns the engine that the options specify for a member, or else its current engine. */
   String engineOf(LocalMember member) {
     return namesEngines() ? engines.get((member.number() - 1) % engines.size()) : member.engine();
   }
 
-  /** Whether there are flags after {@code --}, and other ones than a cluster has. */
+  /**
+   * Returns whether flags were given after {@code --} and differ from the cluster's current flags.
+   */
   boolean changesFlagsOf(LocalCluster existing) {
     return !flags.isEmpty() && !flags.equals(existing.flags());
   }
 
-  /** An extra word has exit code 1, as for the server; picocli's own refusal would have 2. */
+  /** Rejects extra arguments with exit code 1, as the server does. picocli would exit with 2. */
   static void refuseExtra(List<String> arguments, int expected) {
     if (arguments.size() > expected) {
       throw UsageException.invalid(
@@ -129,7 +131,7 @@ final class ClusterOptions {
     }
   }
 
-  /** Returns the number of members that the options ask for; 0 if they leave it open. */
+  /** Returns the number of members that the options specify, or 0 if they don't. */
   private int givenSize() {
     if (engines.size() <= 1) {
       return members;
@@ -146,7 +148,10 @@ final class ClusterOptions {
     return Check.present(flag, "no flag storage-engine").defaultValue();
   }
 
-  /** Describes how a cluster differs in size or ports, which never change; null if it does not. */
+  /**
+   * Describes how an existing cluster's size or ports, which cannot be changed, differ from the
+   * options. Returns null if they match.
+   */
   @Nullable String difference(LocalCluster existing) {
     if (givenSize() != 0 && givenSize() != existing.engines().size()) {
       return "of %s members (%s)"

@@ -16,12 +16,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The checked instances of the demo: two sockets of this process on loopback, which stand for
- * databases. They are all that the demo probes. The replica fails for a while every two minutes.
+ * The demo's health-checked instances: two loopback sockets in this process that simulate
+ * databases. The demo probes nothing else. The replica goes down briefly every two minutes.
  */
 final class Databases implements AutoCloseable {
 
-  /** The flag with which the members may probe them. */
+  /** The server flag that allows the members to probe these sockets. */
   static final String FLAG = "--health-check-networks=127.0.0.1";
 
   private static final long UP_MS = 90_000;
@@ -34,7 +34,7 @@ final class Databases implements AutoCloseable {
     this.cluster = cluster;
   }
 
-  /** Starts and registers them. Blocks. */
+  /** Opens the sockets and registers them as instances. Blocks. */
   void start() {
     register("primary", listen(0).await());
     NetServer replica = listen(0).await();

@@ -29,8 +29,8 @@ import org.apache.logging.log4j.LogManager;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cluster of {@code mooring demo}, inside this JVM, with a service registry that changes all
- * the time, so that there is something to read and to watch. Its data is deleted at the end.
+ * The in-process cluster of {@code mooring demo}. Its service registry changes continuously, so
+ * there is always something to read and watch. Its data is deleted on exit.
  */
 final class Demo implements AutoCloseable {
 
@@ -42,7 +42,10 @@ final class Demo implements AutoCloseable {
   private final Services services;
   private final List<RunningMember> nodes = new CopyOnWriteArrayList<>();
 
-  /** Aborts the starts of the other members, which might wait for a majority in vain. */
+  /**
+   * The first startup failure. It aborts the startup of the other members, which might otherwise
+   * wait for a quorum that never forms.
+   */
   private final CompletableFuture<StartException> firstFailure = new CompletableFuture<>();
 
   private Demo(TemporaryDirectory directory, LocalCluster cluster) {
@@ -54,7 +57,7 @@ final class Demo implements AutoCloseable {
   /**
    * Starts the demo, which runs until it is closed.
    *
-   * @throws StartException when a member cannot start; nothing is left open
+   * @throws StartException if a member cannot start; all resources are released first
    */
   static Demo start(ClusterOptions options, PrintStream out) {
     TemporaryDirectory directory = temporary();
@@ -63,7 +66,7 @@ final class Demo implements AutoCloseable {
     try {
       cluster = cluster(options, directory.path(), ENGINES);
       configs = MemberConfigs.of(cluster, Map.of());
-      // Before Vert.x and the engines exist, which log.
+      // Configure logging before Vert.x and the engines are loaded, because they log.
       configs.all().forEach(config -> Logging.install(config.logs()));
       if (!options.namesEngines()) {
         List<String> usable = usableEngines(directory.path());
@@ -85,7 +88,7 @@ final class Demo implements AutoCloseable {
     }
   }
 
-  /** Closes the demo, and writes the queued lines of the log, before the process ends. */
+  /** Closes the demo and flushes the log before the process exits. */
   void exit() {
     close();
     LogManager.shutdown();
@@ -103,7 +106,7 @@ final class Demo implements AutoCloseable {
     return wanted.withFlags(Stream.concat(own, wanted.flags().stream()).toList());
   }
 
-  /** Returns the engines that can open a store here. Two of them need native code. */
+  /** Returns the engines that can open a store on this machine. Two of them require native code. */
   private static List<String> usableEngines(Path directory) {
     List<String> usable = new ArrayList<>();
     for (String name : ENGINES) {
@@ -161,7 +164,7 @@ final class Demo implements AutoCloseable {
     out.println("Press Ctrl-C to stop the cluster and delete its data.");
   }
 
-  /** The members end together, so a command needs only the first. */
+  /** Returns an example command line. One endpoint is enough, because all members stop together. */
   private String command(String words) {
     return "mooring "
         + words
@@ -182,7 +185,9 @@ final class Demo implements AutoCloseable {
     CompletableFuture<Void> unused = firstFailure.thenRun(abort);
   }
 
-  /** Runs a task on a thread of its own: members wait for each other when they start and stop. */
+  /**
+   * Runs a task on a new thread, because members wait for each other during startup and shutdown.
+   */
   private static void thread(Runnable task) {
     new Thread(task, "demo").start();
   }
@@ -191,7 +196,7 @@ final class Demo implements AutoCloseable {
     try {
       LoggerFactory.getLogger(Demo.class)
           .error("stopping member after a fatal error: {}", FatalReason.of(where, cause).text());
-      LogManager.shutdown(); // writes what is queued
+      LogManager.shutdown(); // flushes queued log messages
     } finally {
       Runtime.getRuntime().halt(2);
     }

@@ -7,7 +7,7 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
-/** The command {@code mooring demo}, which runs a {@link Demo} until a signal stops it. */
+/** The {@code mooring demo} command, which runs a {@link Demo} until it is stopped by a signal. */
 @CommandLine.Command(
     name = "demo",
     customSynopsis = "mooring demo [OPTIONS] [-- FLAGS]",

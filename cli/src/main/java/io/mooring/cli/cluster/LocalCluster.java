@@ -17,12 +17,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A cluster on this machine. The file {@code cluster.properties} in its directory stores these
- * values, so that later commands need only the directory.
+ * The definition of a cluster on this machine. It is saved as {@code cluster.properties} in the
+ * cluster's directory, so later commands need only the directory.
  *
- * @param engines engine of each member
+ * @param engines the engine of each member
  * @param portOffset added to every port
- * @param flags further flags of the server, for every member
+ * @param flags additional server flags, passed to every member
  */
 public record LocalCluster(
     Path directory, List<String> engines, int portOffset, List<String> flags) {
@@ -30,24 +30,24 @@ public record LocalCluster(
   /** A seventh member would need ports above 65535. */
   static final int MAX_MEMBERS = 6;
 
-  /** The highest port of the sixth member, 62380, must stay below 65536. */
+  /** Keeps the sixth member's highest port, 62380 plus the offset, below 65536. */
   static final int MAX_PORT_OFFSET = 3_000;
 
-  /** The directory without {@code --dir}. */
+  /** The default for {@code --dir}. */
   static final Path DEFAULT_DIRECTORY = Path.of("default.cluster");
 
   private static final String FILE = "cluster.properties";
   private static final String SEPARATOR = "\n";
 
-  /** All members in the order of their numbers. */
+  /** Returns all members, ordered by number. */
   List<LocalMember> members() {
     return IntStream.rangeClosed(1, engines.size()).mapToObj(this::member).toList();
   }
 
   /**
-   * Returns the member with a number, from 1.
+   * Returns a member by its 1-based number.
    *
-   * @throws StartException if there is none
+   * @throws StartException if there is no such member
    */
   LocalMember member(int number) {
     if (number > engines.size()) {
@@ -64,9 +64,9 @@ public record LocalCluster(
   }
 
   /**
-   * Returns the endpoints for a command that is given none. While the default endpoint belongs to a
-   * running cluster of the working directory, these are all its members, so that the command
-   * outlasts the loss of the first. A cluster on other ports is never used unasked.
+   * Returns the endpoints for a command that specifies none. If the default endpoint belongs to a
+   * running cluster in the working directory, returns all of its members, so that commands still
+   * work when the first member is down. A cluster on other ports is never used implicitly.
    */
   public static Optional<String> defaultEndpoints(Path workingDirectory) {
     Path directory = workingDirectory.resolve(DEFAULT_DIRECTORY);
@@ -77,27 +77,27 @@ public record LocalCluster(
           .filter(cluster -> cluster.portOffset == 0 && !cluster.running().isEmpty())
           .map(LocalCluster::endpoints);
     } catch (StartException unreadable) {
-      return Optional.empty(); // mooring cluster reports it; other commands do not depend on it
+      return Optional.empty(); // only mooring cluster needs the file, and it reports the error
     }
   }
 
-  /** The members whose processes run. */
+  /** Returns the members whose processes are running. */
   List<LocalMember> running() {
     return members().stream().filter(member -> MemberHandle.find(member) != null).toList();
   }
 
-  /** Returns whether enough members run to elect a leader. */
+  /** Returns whether enough members are running to elect a leader. */
   boolean hasMajority() {
     return running().size() > engines.size() / 2;
   }
 
-  /** Returns a command line that calls this cluster. */
+  /** Returns a command line that connects to this cluster. */
   String command(String words) {
     boolean isDefault = portOffset == 0 && isInDefaultDirectory();
     return "mooring " + words + (isDefault ? "" : " --endpoints " + endpoints());
   }
 
-  /** Returns a command line of {@code mooring cluster} for this cluster. */
+  /** Returns a {@code mooring cluster} command line for this cluster. */
   String control(String words) {
     return "mooring cluster " + words + (isInDefaultDirectory() ? "" : " --dir " + quotedPath());
   }
@@ -112,9 +112,9 @@ public record LocalCluster(
   }
 
   /**
-   * Returns shell lines that make etcdctl use all members unless a command passes {@code
-   * --endpoints}. Setting {@code ETCDCTL_ENDPOINTS} would not work: while it is set, etcdctl
-   * refuses every command with that flag.
+   * Returns shell commands that make etcdctl use all members unless {@code --endpoints} is passed.
+   * Setting {@code ETCDCTL_ENDPOINTS} would not work, because etcdctl rejects the flag while the
+   * variable is set.
    */
   String shellLines() {
     return """
@@ -160,9 +160,9 @@ public record LocalCluster(
   }
 
   /**
-   * Loads the cluster of a directory.
+   * Loads the cluster definition from a directory.
    *
-   * @throws StartException when there is none
+   * @throws StartException if the directory contains no cluster
    */
   static LocalCluster load(Path directory) {
     if (!exists(directory)) {
@@ -183,20 +183,22 @@ public record LocalCluster(
     }
   }
 
-  /** Describes why a file could not be read, without repeating its content. */
+  /** Describes why a file could not be read, without revealing its contents. */
   static String readFailure(Exception failure) {
     return failure instanceof IOException io ? IoReason.of(io) : ParseFailure.describe(failure);
   }
 
-  /** Returns this cluster with other flags. */
+  /** Returns a copy with different flags. */
   LocalCluster withFlags(List<String> other) {
     return new LocalCluster(directory, engines, portOffset, other);
   }
 
   /**
-   * Returns this cluster with an engine for one member, which converts its store at its next start.
+   * Returns a copy in which one member uses the given engine. The member converts its store at its
+   * next startup.
    *
-   * @throws StartException if a flag for all members would override another engine
+   * @throws StartException if a {@code --storage-engine} flag for all members would override the
+   *     change
    */
   LocalCluster withEngine(int number, String engine) {
     String forAll =
@@ -216,7 +218,7 @@ public record LocalCluster(
     return directory.resolve(FILE);
   }
 
-  /** Creates the directory, and the file with these values. */
+  /** Writes this definition to {@link #file}, creating the directory if necessary. */
   void save() {
     Properties properties = new Properties();
     properties.setProperty("engines", String.join(",", engines));

@@ -3,13 +3,13 @@ package io.mooring.cli.cluster;
 import java.nio.file.Path;
 
 /**
- * A member of a cluster on this machine. Names and ports are those of etcd's Procfile: infra1 has
- * the ports 2379 and 12380, infra2 has 22379 and 22380, and so on.
+ * A member of a {@link LocalCluster}. Names and ports follow etcd's Procfile: infra1 uses ports
+ * 2379 and 12380, infra2 uses 22379 and 22380, and so on.
  *
- * @param number from 1
+ * @param number starts at 1
  * @param portOffset added to every port
- * @param engine name of the storage engine
- * @param directory directory of the cluster
+ * @param engine the storage engine's name
+ * @param directory the cluster's directory
  */
 record LocalMember(int number, int portOffset, String engine, Path directory) {
 
@@ -31,12 +31,10 @@ record LocalMember(int number, int portOffset, String engine, Path directory) {
     return number * PORTS_APART + PEER_PORT + portOffset;
   }
 
-  /** The URL for clients. */
   String clientUrl() {
     return "http://127.0.0.1:" + clientPort();
   }
 
-  /** The URL for the other members. */
   String peerUrl() {
     return "http://127.0.0.1:" + peerPort();
   }

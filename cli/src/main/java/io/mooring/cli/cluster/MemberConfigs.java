@@ -18,16 +18,16 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The settings of the members of a {@link LocalCluster}, read before any member starts.
+ * The configuration of each member of a {@link LocalCluster}, read before any member starts.
  *
- * @param all in the order of the members' numbers
+ * @param all ordered by member number
  */
 record MemberConfigs(List<NodeConfig> all) {
 
   /**
-   * Reads the settings as the members will.
+   * Reads the configurations in the same way as the members will.
    *
-   * @throws ConfigException names a flag or a variable that cannot be used
+   * @throws ConfigException if a flag or environment variable is invalid
    */
   static MemberConfigs of(LocalCluster cluster, Map<String, String> environment) {
     Set<String> engines = Program.engineNames();
@@ -40,9 +40,9 @@ record MemberConfigs(List<NodeConfig> all) {
   }
 
   /**
-   * Checks that a member could listen. Otherwise another server could answer in its place.
+   * Checks that a member's ports are free, so that another server is not mistaken for the member.
    *
-   * @throws StartException names the address that is taken
+   * @throws StartException with the address that is in use
    */
   void checkPorts(LocalMember member) {
     NodeConfig config = all.get(member.number() - 1);
@@ -58,14 +58,14 @@ record MemberConfigs(List<NodeConfig> all) {
     }
   }
 
-  /** The directories in which the members store data. */
+  /** Returns the members' data and Raft log directories. */
   Stream<Path> directories() {
     return all.stream()
         .flatMap(
             it -> Stream.concat(Stream.of(it.dataDir()), Stream.ofNullable(it.disk().walDir())));
   }
 
-  /** The addresses at which the members answer DNS, if they do. */
+  /** Returns the members' DNS addresses, or empty if they don't serve DNS. */
   Optional<String> dnsAddresses() {
     return all.stream()
         .flatMap(member -> Stream.ofNullable(member.dns().listen()))

@@ -11,12 +11,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Adapts the flags that the user gives to all members of a local cluster to one of them. Members on
- * one machine cannot share a port, a directory or a file that they write.
+ * Adapts a local cluster's shared flags to an individual member. Members on the same machine cannot
+ * share a port, a directory or an output file.
  */
 final class MemberFlags {
 
-  /** What tells the members apart. The cluster sets these itself. */
+  /** The flags that distinguish one member from another, which only the cluster may set. */
   private static final List<String> RESERVED =
       List.of(
           "name",
@@ -25,22 +25,22 @@ final class MemberFlags {
           "listen-peer-urls",
           "initial-advertise-peer-urls");
 
-  /** Begins the name of every flag that opens a port, also of a dialect's. */
+  /** The prefix of every flag that opens a port, including those of the compatibility APIs. */
   private static final String LISTENER_PREFIX = "listen-";
 
-  /** The outputs of a log that are no files, and that all members can therefore use. */
+  /** Matches log outputs that are not regular files, which all members can therefore share. */
   private static final Pattern STREAM =
       Pattern.compile("|default|stderr|stdout|systemd/journal|(file:/*)?/dev/[^/]+");
 
-  /** A port in a list of addresses. With port 0 the system picks a free one. */
+  /** Matches a port in a list of addresses, except port 0, for which the OS picks a free port. */
   private static final Pattern PORT = Pattern.compile("(?<=:)[1-9][0-9]{0,4}(?=/?\\s*(,|$))");
 
   private MemberFlags() {}
 
   /**
-   * Returns the flags that replace given ones for a member of a cluster of several.
+   * Returns the flags that override the shared ones for one member of a multi-member cluster.
    *
-   * @throws UsageException for a flag that several members cannot share
+   * @throws UsageException if a flag cannot be shared between members
    */
   static List<String> overrides(List<String> given, LocalMember member) {
     Map<String, String> flags = CommandLineParser.parse(given.toArray(String[]::new)).flags();
@@ -79,7 +79,7 @@ final class MemberFlags {
     };
   }
 
-  /** Puts the member's name before that of a file: {@code logs/infra1-audit.log}. */
+  /** Prefixes a file name with the member's name, as in {@code logs/infra1-audit.log}. */
   private static String ownFile(String path, LocalMember member) {
     if (STREAM.matcher(path).matches()) {
       return path;

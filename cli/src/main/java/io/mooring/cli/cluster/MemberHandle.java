@@ -12,17 +12,17 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts the process of a member and finds it again. A file has the id of the process and its start
- * time, since the operating system may have given the same id to another program.
+ * Starts a member's process, and finds it later through a PID file. The file also records the
+ * process's start time, because the OS may have reused the PID.
  */
 final class MemberHandle {
 
-  /** Start time on a system that does not report one. */
+  /** The start time to record if the OS does not report one. */
   private static final String UNKNOWN = Instant.EPOCH.toString();
 
   private MemberHandle() {}
 
-  /** Returns the running process of a member; null when it does not run. */
+  /** Returns a member's process, or null if it is not running. */
   static @Nullable ProcessHandle find(LocalMember member) {
     Path file = member.processFile();
     try {
@@ -38,9 +38,9 @@ final class MemberHandle {
   }
 
   /**
-   * Starts a member as a process that outlives this one, with its output in a log file.
+   * Starts a member in a process that outlives this one, with its output redirected to a log file.
    *
-   * @param java the command that starts this program again, without its arguments
+   * @param java the command that launches this program, without program arguments
    */
   static ProcessHandle start(LocalCluster cluster, LocalMember member, List<String> java) {
     List<String> command = new ArrayList<>(java);

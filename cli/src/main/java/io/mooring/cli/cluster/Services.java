@@ -19,9 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * The services of the demo, in the client's registry. Every 10 s the oldest instance leaves, and a
- * new one of its service is registered. A drained instance, and some in the layouts of other
- * frameworks, stay as they are.
+ * The demo's services, registered through the Java client. Every 10 s, the oldest instance is
+ * replaced by a new instance of the same service. One drained instance, and a few that use other
+ * frameworks' key layouts, never change.
  */
 final class Services implements AutoCloseable {
 
@@ -36,14 +36,14 @@ final class Services implements AutoCloseable {
   private final Databases databases;
   private final Queue<Registration> registrations = new ConcurrentLinkedQueue<>();
 
-  /** Prepares the services for members with these URLs, separated by commas. */
+  /** Creates the services for a comma-separated list of client URLs. */
   Services(String endpoints) {
     cluster = new RemoteCluster(Map.of("endpoints", endpoints), Duration.ofSeconds(30));
     shop = new Shop(endpoints);
     databases = new Databases(cluster);
   }
 
-  /** Registers the first instances. Blocks. */
+  /** Registers the initial instances. Blocks. */
   void start() {
     List<CompletableFuture<Registration>> first =
         IntStream.range(0, INSTANCES).mapToObj(this::register).toList();
@@ -118,7 +118,7 @@ final class Services implements AutoCloseable {
     cluster.transport().schedule(CHANGE_NS, () -> replaceOldest(number));
   }
 
-  /** An instance that cannot be registered replaces none. */
+  /** Registers a new instance and, only if that succeeds, deregisters the oldest one. */
   private void replaceOldest(int number) {
     replaceOldestLater(number + 1);
     var unused =

@@ -16,8 +16,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The applications of the demo at work: a storefront that follows the other services and keeps
- * carts, jobs that take turns at a lock, an election, configuration, and a namespace for tests.
+ * The demo's simulated applications: a storefront that discovers the other services and stores
+ * shopping carts, jobs that compete for a lock, an election, configuration, and a test namespace.
  */
 final class Shop implements AutoCloseable {
 
@@ -32,12 +32,12 @@ final class Shop implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("demo-shop", true));
   private final SplittableRandom random = new SplittableRandom(1);
 
-  /** Calls that have no answer yet. A slow machine gets less load. */
+  /** Limits the number of calls in flight, which reduces the load on a slow machine. */
   private final Semaphore calls = new Semaphore(100);
 
   private long ticks;
 
-  /** Prepares the shop for members with these URLs, separated by commas. */
+  /** Creates the shop for a comma-separated list of client URLs. */
   Shop(String endpoints) {
     ClientBuilder builder =
         MooringClient.builder().endpoints(endpoints).timeout(Duration.ofSeconds(30));
@@ -45,7 +45,7 @@ final class Shop implements AutoCloseable {
     test = builder.namespace("test").build();
   }
 
-  /** Writes the first keys, and goes on in the background. Blocks. */
+  /** Writes the initial keys, which blocks, and then starts the background workload. */
   void start() {
     BlockingClient store = production.blocking();
     store.put("/config/application/application.yml", "logging:\n  level:\n    root: info\n");
@@ -87,7 +87,7 @@ final class Shop implements AutoCloseable {
                         }));
   }
 
-  /** Some hundred requests a second, in waves. */
+  /** Generates a few hundred requests per second, at a rate that rises and falls. */
   private void tick() {
     later(TICK_MS, this::tick);
     double wave = 1 + 0.4 * Math.sin(ticks++ / 150.0);
@@ -105,7 +105,7 @@ final class Shop implements AutoCloseable {
     try {
       var unused = clock.schedule(task, ms, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException closed) {
-      // The demo is ending.
+      // The demo is shutting down.
     }
   }
 

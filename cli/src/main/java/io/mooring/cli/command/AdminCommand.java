@@ -4,7 +4,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.member.bootstrap.RemoteCluster;
 import org.jspecify.annotations.Nullable;
 
-/** A command for which a cluster with authentication may demand the role root. */
+/** A command that may require the root role when authentication is enabled. */
 public abstract class AdminCommand extends ClientCommand {
 
   @Override

@@ -14,10 +14,10 @@ import picocli.CommandLine.Option;
 /** A command that makes a few calls to a running cluster, and prints text or JSON. */
 public abstract class ClientCommand implements Command {
 
-  /** The exit code when the key or service that was asked for does not exist. */
+  /** The exit code if the requested key or service does not exist. */
   protected static final int NOT_FOUND = 3;
 
-  /** The exit code of a write that was sent and not answered. */
+  /** The exit code if a write was sent but got no response. */
   private static final int OUTCOME_UNKNOWN = 4;
 
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
@@ -43,44 +43,45 @@ public abstract class ClientCommand implements Command {
   @Mixin private ConnectionOptions connection = new ConnectionOptions();
 
   /**
-   * Checks the remaining arguments, and makes the calls. Nothing is connected before the first.
+   * Validates the remaining arguments and runs the command. The client does not connect until the
+   * first call.
    *
    * @return the exit code
-   * @throws MooringException when a call fails
+   * @throws MooringException if a call fails
    */
   protected abstract int run(RemoteCluster cluster, Invocation invocation);
 
   /**
-   * Words one of etcd's errors for the user of this command, with what to do about it.
+   * Translates an etcd error into a command-specific message that suggests a fix.
    *
-   * @param cluster for further calls, such as for the names that exist
-   * @return null to keep the server's own text
+   * @param cluster for additional calls, such as to list the existing names
+   * @return the message, or null to use the server's text
    */
   protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
     return null;
   }
 
-  /** Prints a result as a sentence, or as an object. */
+  /** Prints a result as text or JSON, depending on {@code --write-out}. */
   protected final void print(Invocation invocation, String sentence, JsonObject object) {
     invocation.out().println(json() ? SafeText.json(object) : sentence);
   }
 
-  /** Whether the output is JSON. */
+  /** Returns whether JSON output was requested. */
   protected final boolean json() {
     return format.equals("json");
   }
 
-  /** Whether the output that is not JSON is a table. */
+  /** Returns whether this command's non-JSON output is a table. */
   protected boolean printsTable() {
     return false;
   }
 
-  /** Returns the time that the user allows for each call, or else a default. */
+  /** Returns the value of {@code --command-timeout}, or the given default if it is not set. */
   protected final Duration timeout(Duration otherwise) {
     return timeout == null ? otherwise : Values.duration("command-timeout", timeout);
   }
 
-  /** Whether the command calls {@link #dialTimeout}. */
+  /** Returns whether this command uses {@link #dialTimeout}. */
   protected boolean usesDialTimeout() {
     return false;
   }

@@ -5,37 +5,41 @@ import java.util.List;
 import picocli.CommandLine;
 
 /**
- * A command such as {@code mooring health}. picocli's annotations on the class declare its name,
- * its arguments and its help; the {@link Parser} makes one instance for each run and fills it.
+ * A command such as {@code mooring health}. The class declares its name, arguments and help text
+ * with picocli annotations. {@link Parser} creates and populates a new instance for each run.
  */
 public interface Command {
 
-  /** In place of an exit code: the process goes on when the main thread has ended. */
+  /**
+   * Returned instead of an exit code if the process should keep running after the main thread
+   * exits.
+   */
   int RUNNING = -1;
 
   /**
    * Runs the command on the main thread.
    *
    * @return the exit code, or {@link #RUNNING}
-   * @throws UsageException when an argument is wrong
-   * @throws StartException when the command fails; the exit code is 1
+   * @throws UsageException if an argument is invalid
+   * @throws StartException if the command fails, in which case the exit code is 1
    */
   int run(Invocation invocation);
 
   /**
-   * Keeps the words that are flags of the server, which has a parser of its own.
+   * Extracts and stores the server flags, which have their own parser.
    *
-   * @param words those after the name of the command
-   * @return the words before them
+   * @param words the arguments after the command name
+   * @return the remaining arguments, for picocli to parse
    */
   default List<String> takeServerFlags(List<String> words) {
     return words;
   }
 
   /**
-   * Returns what {@code --help} explains: the command, or a part of it that the words name.
+   * Returns the model that {@code --help} describes: either this command, or the subtopic that the
+   * arguments select.
    *
-   * @param model of this command
+   * @param model this command's model
    */
   default CommandLine helpTopic(CommandLine model, List<String> words) {
     return model;

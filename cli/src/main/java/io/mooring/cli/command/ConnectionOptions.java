@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** The options of etcdctl for a connection to a running cluster. A mixin of picocli. */
+/** A picocli mixin with etcdctl's options for connecting to a running cluster. */
 @CommandLine.Command(
     footer =
         "The connection options match etcdctl's and can also be set with its environment"
@@ -27,9 +27,10 @@ public final class ConnectionOptions extends LoginOptions {
   private @Nullable String endpoints;
 
   /**
-   * Returns the cluster for a command that runs no member, and so has no use for a log.
+   * Opens a client for the cluster. Also disables logging, which a command that runs no member does
+   * not need.
    *
-   * @param timeout for each call
+   * @param timeout the timeout for each call
    */
   public RemoteCluster open(Invocation invocation, Duration timeout) {
     RemoteCluster cluster = new RemoteCluster(completeValues(invocation), timeout);
@@ -40,7 +41,7 @@ public final class ConnectionOptions extends LoginOptions {
     return cluster;
   }
 
-  /** Returns one of the cluster's endpoints alone, for calls that must reach the same member. */
+  /** Opens a client for a single endpoint, for calls that must all reach the same member. */
   public RemoteCluster openAt(Invocation invocation, String endpoint) {
     Map<String, String> values = completeValues(invocation);
     values.put("endpoints", endpoint);
@@ -55,7 +56,7 @@ public final class ConnectionOptions extends LoginOptions {
     return values;
   }
 
-  /** Returns the cluster with a timeout that suits a job, which a busy cluster should not fail. */
+  /** Opens a client with a longer timeout, so that a batch job does not fail on a busy cluster. */
   public RemoteCluster open(Invocation invocation) {
     return open(invocation, JOB_TIMEOUT);
   }

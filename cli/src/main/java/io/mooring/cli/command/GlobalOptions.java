@@ -10,10 +10,12 @@ import java.util.Set;
  */
 public final class GlobalOptions {
 
-  /** The only global option that is also a flag of a member. */
+  /** The only global option that is also a server flag. */
   private static final String CERTS_DIR = "certs-dir";
 
-  /** The launcher script names this one too, because it takes no value. */
+  /**
+   * The only global option without a value. The launcher script therefore also special-cases it.
+   */
   private static final String SWITCH = "insecure-skip-tls-verify";
 
   private static final Set<String> WITH_VALUE =
@@ -34,7 +36,9 @@ public final class GlobalOptions {
 
   private GlobalOptions() {}
 
-  /** Returns the index of the first word that is neither a global option nor the value of one. */
+  /**
+   * Returns the index of the first argument that is neither a global option nor an option value.
+   */
   public static int skip(List<String> words) {
     int at = 0;
     while (at < words.size()) {
@@ -54,7 +58,7 @@ public final class GlobalOptions {
   /** Returns whether the program's arguments are for a member rather than for a command. */
   public static boolean startsMember(List<String> words) {
     int at = skip(words);
-    // A script turns an unset variable in quotes into an empty word.
+    // A quoted, unset shell variable produces an empty argument.
     String next = at < words.size() ? words.get(at) : "";
     if (!next.isEmpty() && !next.startsWith("-")) {
       return next.equals("start");
@@ -62,7 +66,7 @@ public final class GlobalOptions {
     return at == 0 || optionName(words.get(0)).equals(CERTS_DIR);
   }
 
-  /** Returns a member's arguments with the {@code start} command, if there is one, in front. */
+  /** Returns a member's arguments with {@code start}, if present, moved to the front. */
   public static List<String> startFirst(List<String> words) {
     List<String> moved = new ArrayList<>(words);
     int at = skip(words);
@@ -72,7 +76,9 @@ public final class GlobalOptions {
     return moved;
   }
 
-  /** Returns an option's name without dashes and value, or an empty string for any other word. */
+  /**
+   * Returns an option's name without its dashes and value, or "" if the argument is not an option.
+   */
   private static String optionName(String word) {
     if (!word.startsWith("-")) {
       return "";

@@ -10,17 +10,17 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The parts of a message that tell a user what to type instead, or next. */
+/** Builds the parts of a message that suggest a correction or the next command to run. */
 public final class Hints {
 
-  /** Takes the place of an argument that must not be repeated. */
+  /** The placeholder for an argument that must not be echoed. */
   public static final String NOT_SHOWN = "(not shown because it may be a secret)";
 
   private static final int MAX_NAMES = 8;
 
   private Hints() {}
 
-  /** Appends the cause and the fix to an error from the server that states neither. */
+  /** Appends the cause and the fix to a server error that states neither. */
   public static String withRemedy(String message) {
     return message.endsWith(EtcdError.USER_EMPTY.text())
         ? message + "; authentication is enabled, so pass credentials with --user or ETCDCTL_USER"
@@ -28,8 +28,8 @@ public final class Hints {
   }
 
   /**
-   * Returns the end of a message about a name that does not exist: the nearest of the known names,
-   * and the first few of all. Empty if none is known.
+   * Returns the suffix for a "not found" message: the closest known name, and the first few known
+   * names. Returns an empty string if there are none.
    */
   public static String choices(String name, Collection<String> known) {
     List<String> names = known.stream().map(SafeText::of).distinct().sorted().toList();
@@ -46,10 +46,10 @@ public final class Hints {
   }
 
   /**
-   * Returns a command line that a shell reads back as it is meant.
+   * Returns a command line that is safe to paste into a shell.
    *
-   * @param command the words after {@code mooring} that need no quotes, options included
-   * @param operands any text
+   * @param command the arguments after {@code mooring} that need no quoting, including options
+   * @param operands arbitrary text, which is quoted as needed
    */
   public static String command(String command, String... operands) {
     boolean looksLikeOption = Stream.of(operands).anyMatch(it -> it.startsWith("-"));
@@ -59,7 +59,7 @@ public final class Hints {
         + Stream.of(operands).map(it -> " " + quote(it)).collect(Collectors.joining());
   }
 
-  /** Returns a text as one word of a shell, on one line. */
+  /** Quotes text as a single shell word on one line. */
   public static String quote(String text) {
     if (text.matches("[\\w@%+:,./-][\\w@%+=:,./-]*")) {
       return text;

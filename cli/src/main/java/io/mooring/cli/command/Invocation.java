@@ -10,10 +10,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * What a command gets from its process. Tests pass their own.
+ * The process environment in which a command runs. Tests supply their own.
  *
- * @param out takes the results
- * @param err takes progress and notes
+ * @param out receives results
+ * @param err receives progress messages and notes
  */
 public record Invocation(
     InputStream in,
@@ -24,55 +24,57 @@ public record Invocation(
     Host host) {
 
   /**
-   * Tells the user of an option that the command goes on without. Where that would give a result
-   * that was not asked for, a command throws a {@link UsageException} instead.
+   * Tells the user that an option is ignored. If ignoring it would produce a result that the user
+   * did not ask for, throw {@link UsageException} instead.
    *
-   * @param option with its dashes, and without a value that may be secret
+   * @param option the option with its dashes, but without any value that may be secret
    */
   public void noteIgnored(String option, String reason) {
     err.println("mooring: " + option + " has no effect: " + reason);
   }
 
-  /** Prints an error after which the command continues, such as that of one member of several. */
+  /** Prints a non-fatal error, such as the failure of one of several members. */
   public void printError(String message) {
     err.println("mooring: " + SafeText.message(Hints.withRemedy(message)));
   }
 
-  /** Tells the user of each misspelt setting of a member, which a command goes on without. */
+  /** Warns about each misspelled member setting, which the command ignores. */
   public void warnOfUnknownSettings(NodeConfig config) {
     for (UnknownSetting setting : config.unknownSettings()) {
       err.println("mooring: " + SafeText.message(setting.warning()));
     }
   }
 
-  /** What concerns the whole process. The defaults suit a command that shares it with others. */
+  /**
+   * Process-wide facilities. The defaults suit a command that shares its process with other code.
+   */
   public interface Host {
 
-    /** Replaces the exit at SIGINT and SIGTERM with an action. */
+    /** Runs an action on SIGINT or SIGTERM instead of exiting. */
     default void onStopSignal(Runnable action) {}
 
     /** Passes SIGINT, SIGTERM and SIGHUP to a handler as INT, TERM and HUP, instead of exiting. */
     default void onTerminationSignal(Consumer<String> handler) {}
 
-    /** Turns off the log. To be called before a library is used. */
+    /** Disables logging. Must be called before any library is used. */
     default void silenceLog() {}
 
-    /** The endpoints of a command that is given none, if there are better ones than the default. */
+    /** Returns the endpoints to use if none are specified, or empty to use the built-in default. */
     default Optional<String> defaultEndpoints() {
       return Optional.empty();
     }
 
-    /** Whether a person types the standard input. */
+    /** Returns whether standard input is a terminal. */
     default boolean readsTerminal() {
       return false;
     }
 
-    /** Asks a person for a password without showing it; empty if there is no terminal for that. */
+    /** Prompts for a password without echoing it. Returns empty if there is no terminal. */
     default Optional<String> askPassword(String prompt) {
       return Optional.empty();
     }
 
-    /** Whether the standard output is a terminal. */
+    /** Returns whether standard output is a terminal. */
     default boolean writesTerminal() {
       return false;
     }

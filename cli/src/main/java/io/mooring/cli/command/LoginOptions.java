@@ -4,7 +4,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of etcdctl by which a client proves who it is. A mixin of picocli. */
+/** A picocli mixin with etcdctl's options for client credentials. */
 public class LoginOptions extends TlsOptions {
 
   @Option(
@@ -21,10 +21,10 @@ public class LoginOptions extends TlsOptions {
       description = "Password, if --user contains only the name")
   private @Nullable String password;
 
-  /** Asked for once, even if a command opens several connections. */
+  /** Cached so that a command that opens several connections prompts only once. */
   private @Nullable String typedPassword;
 
-  /** Like {@link #values}, and a terminal asks for a missing password. */
+  /** Like {@link #values}, but prompts on the terminal for a missing password. */
   public final Map<String, String> valuesWithPassword(Invocation invocation) {
     Map<String, String> values = values(invocation.environment());
     String name = values.getOrDefault("user", "");
@@ -36,7 +36,7 @@ public class LoginOptions extends TlsOptions {
 
   private String askPassword(Invocation invocation) {
     if (typedPassword == null) {
-      // The user is not repeated: with a mistyped separator, it includes the password.
+      // Don't echo the user name: it includes the password if the separator was mistyped.
       String error = "--user has no password: use NAME:PASSWORD, ETCDCTL_PASSWORD or --password";
       typedPassword =
           invocation

@@ -1,6 +1,6 @@
 /**
- * What all commands share: their interface, their parser, their errors and the ways in which they
- * print. Internal: not a supported API.
+ * Shared infrastructure for commands: argument parsing, common options, errors and output
+ * formatting. Start with {@link io.mooring.cli.command.Command}. Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.cli.command;
