@@ -20,13 +20,13 @@ import java.util.function.Consumer;
 import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 
-/** Requests for the pages of a member. Its methods block. */
+/** Sends HTTP requests to a member. All methods block. */
 public final class MemberHttp {
 
   private static final int MAX_BYTES = 64 << 20;
   private static final int CONNECT_TIMEOUT_MS = 3_000;
 
-  /** A response, whose body is empty unless it is a JSON object. */
+  /** An HTTP response. {@code body} is empty unless the response body is a JSON object. */
   public record Answer(int status, JsonObject body) {}
 
   private MemberHttp() {}
@@ -115,14 +115,14 @@ public final class MemberHttp {
     }
   }
 
-  /** Sends a GET for a page of text, and fails unless that succeeds. */
+  /** Sends a GET and returns the body as text. Throws if the response has an error status. */
   public static String text(HttpURLConnection request) throws IOException {
     try (InputStream in = request.getInputStream()) {
       return new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
     }
   }
 
-  /** Prepares a request, with the TLS of the cluster's other calls. */
+  /** Creates a request that uses the same TLS settings as the cluster's other calls. */
   public static HttpURLConnection open(RemoteCluster cluster, String url, int timeoutMs)
       throws IOException {
     HttpURLConnection request = (HttpURLConnection) new URL(url).openConnection(Proxy.NO_PROXY);

@@ -3,19 +3,19 @@ package io.mooring.cli.command;
 import io.mooring.client.MemberStatus;
 import java.util.Locale;
 
-/** The words for the status of a member. */
+/** Formats a member's status for display. */
 public final class MemberText {
 
   private static final double MIB = 1 << 20;
 
   private MemberText() {}
 
-  /** Returns leader, follower, learner or "no leader". */
+  /** Returns "leader", "follower", "learner" or "no leader". */
   public static String role(MemberStatus status) {
     return role(status.isLearner(), status.leaderId() != 0, status.leaderId() == status.memberId());
   }
 
-  /** Like {@link #role(MemberStatus)}, for a member whose status is not at hand. */
+  /** Like {@link #role(MemberStatus)}, for when no {@link MemberStatus} is available. */
   public static String role(boolean learner, boolean hasLeader, boolean leads) {
     if (learner) {
       return "learner";
@@ -26,7 +26,7 @@ public final class MemberText {
     return leads ? "leader" : "follower";
   }
 
-  /** Returns the size of the store with its unit. */
+  /** Formats the store size in MiB. */
   public static String size(MemberStatus status) {
     return size(status.sizeBytes());
   }
@@ -40,7 +40,7 @@ public final class MemberText {
             Locale.ROOT, "%.1f %ciB", bytes / Math.pow(1024, power), "KMGTPE".charAt(power - 1));
   }
 
-  /** Returns a size with its unit. */
+  /** Formats a size in MiB. */
   public static String size(long bytes) {
     return String.format(Locale.ROOT, "%.1f MiB", bytes / MIB);
   }

@@ -6,7 +6,7 @@ import io.mooring.client.KeyRange;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The namespace of the services or keys that a command concerns. A mixin of picocli. */
+/** A picocli mixin that selects the namespace of a command's services or keys. */
 public final class NamespaceOption {
 
   private static final Bytes SLASH = Bytes.of("/");
@@ -18,12 +18,12 @@ public final class NamespaceOption {
       description = "Namespace to use; its keys are under /namespaces/NAME (default: default)")
   private @Nullable String name;
 
-  /** Returns the namespace; throws a {@link UsageException} for a malformed name. */
+  /** Returns the namespace, or throws {@link UsageException} if its name is invalid. */
   public Namespace get() {
     return name == null ? Namespace.DEFAULT : Values.namespace(name);
   }
 
-  /** Returns a key of the namespace as it is stored, or throws a {@link UsageException}. */
+  /** Maps a namespace-relative key to its stored key, or throws {@link UsageException}. */
   public Bytes key(String key) {
     Bytes bytes = Values.bytes("KEY", key);
     if (key.isEmpty()) {
@@ -33,8 +33,8 @@ public final class NamespaceOption {
   }
 
   /**
-   * Returns keys of the namespace as they are stored, or throws a {@link UsageException}. With this
-   * option, no range includes keys of another namespace.
+   * Maps a namespace-relative range to its stored range, or throws {@link UsageException}. If the
+   * option is set, the result never includes keys of another namespace.
    */
   public KeyRange range(KeyRange given) {
     if (name == null) {
@@ -61,7 +61,7 @@ public final class NamespaceOption {
     if (given.end().size() == 0) {
       return KeyRange.key(start);
     }
-    // Any other end lies after all keys that begin with a slash.
+    // Any other range end sorts after all keys that begin with a slash.
     return KeyRange.between(
         start, given.end().startsWith(SLASH) ? root.concat(given.end()) : whole.end());
   }

@@ -20,9 +20,9 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Turns the words of a command line into a {@link Command}, with picocli. Options are written as
- * those of the server: {@code --name value}, {@code --name=value}, or both with one dash, and the
- * last of several wins. Whatever picocli refuses becomes a {@link UsageException}.
+ * Parses a command line into a {@link Command} using picocli. Options have the same syntax as
+ * server flags: {@code --name value} or {@code --name=value}, with one or two dashes. If an option
+ * is repeated, the last value wins. All picocli errors become {@link UsageException}s.
  */
 public final class Parser {
 
@@ -30,16 +30,20 @@ public final class Parser {
   private static final int OPTION_WIDTH = 38;
   private static final String END_OF_OPTIONS = "--";
 
-  /** What picocli gets in its place, since {@code --} may be a value. No argument has a NUL. */
+  /**
+   * Replaces {@code --} for picocli, because {@code --} may also be an option value. No real
+   * argument can contain NUL.
+   */
   private static final String DELIMITER = "\0";
 
   private Parser() {}
 
   /**
-   * Returns picocli's model of a program.
+   * Builds the picocli model of a program.
    *
-   * @param program has the annotations of the whole program
-   * @param commands each is a {@link Command}, or a group that lists others as its subcommands
+   * @param program an object with the top-level command's annotations
+   * @param commands the subcommand classes; each is either a {@link Command} or a group with its
+   *     own subcommands
    */
   public static CommandLine model(Object program, List<Class<?>> commands) {
     CommandLine root = new CommandLine(program);
@@ -69,7 +73,7 @@ public final class Parser {
     command.getSubcommands().values().forEach(Parser::addLayout);
   }
 
-  /** Returns the help of a command, without colors. */
+  /** Returns a command's help text, without ANSI colors. */
   public static String help(CommandLine command) {
     String text = command.getUsageMessage(Ansi.OFF);
     return text.lines().map(String::stripTrailing).collect(Collectors.joining("\n", "", "\n"));
@@ -78,9 +82,10 @@ public final class Parser {
   /**
    * Parses a command line.
    *
-   * @param words name a subcommand of {@code command}, if it has any; global options may come first
-   * @return the command with its arguments, or one that prints the help that was asked for
-   * @throws UsageException names the word that is wrong or missing
+   * @param words the arguments. If {@code command} has subcommands, they must begin with one,
+   *     optionally preceded by global options.
+   * @return the populated command or, if help was requested, a command that prints it
+   * @throws UsageException if an argument is invalid or missing; the message identifies it
    */
   public static Command parse(CommandLine command, List<String> words) {
     int at = GlobalOptions.skip(words);
@@ -117,7 +122,9 @@ public final class Parser {
     return leaf;
   }
 
-  /** Returns the options to which the line that was parsed gives more values than they keep. */
+  /**
+   * Returns the single-valued options that were given different values on the parsed command line.
+   */
   public static List<String> overriddenOptions(CommandLine program) {
     List<String> names = new ArrayList<>();
     for (ParseResult part = program.getParseResult(); part != null; part = part.subcommand()) {
@@ -131,7 +138,7 @@ public final class Parser {
   }
 
   /**
-   * Writes each option that has a value as {@code --name=value}, which picocli reads as Go does.
+   * Normalizes options to {@code --name=value}, the form that picocli parses the same way as Go.
    */
   private static List<String> respell(CommandSpec spec, List<String> words) {
     List<String> spelled = new ArrayList<>();
@@ -157,7 +164,7 @@ public final class Parser {
     return spelled;
   }
 
-  /** Returns an option with one dash before a letter, and two before a word. */
+  /** Normalizes an option to one dash for a single letter, and two dashes for a longer name. */
   private static String withUsualDashes(String word) {
     if (!word.startsWith("-")) {
       return word;
@@ -172,7 +179,7 @@ public final class Parser {
 
   private static String describe(ParameterException failure, List<String> line) {
     CommandSpec spec = failure.getCommandLine().getCommandSpec();
-    // A mistyped option also leaves a required one missing, and is the better hint.
+    // A mistyped option can also cause a missing required option, so report the typo first.
     List<String> unmatched = failure.getCommandLine().getUnmatchedArguments();
     if (failure instanceof UnmatchedArgumentException e) {
       unmatched = e.getUnmatched();
@@ -185,7 +192,7 @@ public final class Parser {
           + " requires "
           + e.getMissing().stream().map(Parser::label).collect(Collectors.joining(" and "));
     }
-    // picocli's own message would repeat the value.
+    // picocli's own message would echo the value.
     ArgSpec argument = failure.getArgSpec();
     return argument == null ? "invalid arguments" : "invalid value for " + label(argument);
   }
@@ -215,7 +222,7 @@ public final class Parser {
             : Nearest.flagHint(bare(typed), known, "--"));
   }
 
-  /** Returns the words that name a command, such as {@code snapshot save}. */
+  /** Returns a command's full name, such as {@code snapshot save}. */
   private static String name(CommandSpec spec) {
     return spec.qualifiedName().substring(spec.root().name().length() + 1);
   }

@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** A key or a range of keys, as etcdctl writes them. A mixin of picocli. */
+/** A picocli mixin that selects a key or a range of keys, using etcdctl's syntax. */
 public final class RangeOptions {
 
   @Parameters(index = "0", paramLabel = "KEY", description = "Key, or the start of a range")
@@ -28,22 +28,22 @@ public final class RangeOptions {
 
   @Mixin private NamespaceOption namespace = new NamespaceOption();
 
-  /** Returns the keys, or throws a {@link UsageException}. */
+  /** Returns the selected range, or throws {@link UsageException}. */
   public KeyRange range() {
     return namespace.range(flags.range(key, end));
   }
 
-  /** Whether the arguments name one key, and no range. */
+  /** Returns whether the arguments select a single key rather than a range. */
   public boolean isSingleKey() {
     return range().end().size() == 0;
   }
 
   /**
-   * Suggests {@code --prefix} if a single key, which was not found, has keys below it. Those of
-   * {@code /config/shop} begin with {@code /config/shop/}, so that a delete that follows the hint
-   * spares {@code /config/shop2}.
+   * Suggests {@code --prefix} if a single key was not found but there are keys under it. For {@code
+   * /config/shop}, the suggested prefix is {@code /config/shop/}, so that a delete based on the
+   * hint does not affect {@code /config/shop2}.
    *
-   * @param read reads a range as the command does, such as at its revision
+   * @param read builds a range read with the command's options, such as its revision
    */
   public void suggestPrefix(
       BlockingClient client, Function<KeyRange, Get> read, Invocation invocation) {
@@ -56,7 +56,7 @@ public final class RangeOptions {
     try {
       count = client.execute(read.apply(below).countOnly()).count();
     } catch (MooringException e) {
-      return; // the command has its result, and the user may not be allowed to read the range
+      return; // the hint is optional, and the user may not have permission to read the range
     }
     if (count > 0) {
       invocation
@@ -69,12 +69,12 @@ public final class RangeOptions {
     }
   }
 
-  /** Whether the prefix is empty, and so stands for all keys. */
+  /** Returns whether the prefix is empty, which selects all keys. */
   public boolean isEmptyPrefix() {
     return flags.isEmptyPrefix(key);
   }
 
-  /** The options alone, for a command that has other arguments before the key. A mixin. */
+  /** A mixin with only the range flags, for commands that take other arguments before the key. */
   public static final class Flags {
 
     @Option(names = "--prefix", order = 1, description = "Select all keys that start with KEY")
@@ -86,7 +86,7 @@ public final class RangeOptions {
         description = "Select all keys greater than or equal to KEY")
     private boolean fromKey;
 
-    /** Returns the keys, or throws a {@link UsageException}. */
+    /** Returns the selected range, or throws {@link UsageException}. */
     public KeyRange range(String key, @Nullable String end) {
       if ((end == null ? 0 : 1) + (prefix ? 1 : 0) + (fromKey ? 1 : 0) > 1) {
         throw UsageException.syntax("RANGE_END, --prefix and --from-key are mutually exclusive");
@@ -106,7 +106,7 @@ public final class RangeOptions {
       }
     }
 
-    /** Whether the prefix is empty, and so stands for all keys. */
+    /** Returns whether the prefix is empty, which selects all keys. */
     public boolean isEmptyPrefix(String key) {
       return prefix && key.isEmpty();
     }

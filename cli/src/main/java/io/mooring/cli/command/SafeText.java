@@ -11,8 +11,8 @@ import java.util.Base64;
 import java.util.HexFormat;
 
 /**
- * Makes what others have stored safe to print: nothing in the result moves the cursor, changes a
- * terminal's state, reorders the text or begins a line.
+ * Escapes untrusted data for printing, so that it cannot move the cursor, change the terminal's
+ * state, reorder text or start a new line.
  */
 public final class SafeText {
 
@@ -21,9 +21,9 @@ public final class SafeText {
   private SafeText() {}
 
   /**
-   * Returns bytes as one line. Printable UTF-8 stays as it is. Anything else is put in quotes as a
-   * whole, with the escapes of C: {@code "a\n\x00\xff"}. So is a text that begins with a quote, and
-   * therefore different bytes never look alike.
+   * Formats bytes as a single line. Printable UTF-8 is returned unchanged. Otherwise the whole
+   * value is quoted, with C-style escapes: {@code "a\n\x00\xff"}. Text that begins with a quote is
+   * also quoted, so different inputs never produce the same output.
    */
   public static String of(byte[] bytes) {
     StringBuilder escaped = new StringBuilder("\"");
@@ -42,12 +42,12 @@ public final class SafeText {
     return plain ? new String(bytes, StandardCharsets.UTF_8) : escaped.append('"').toString();
   }
 
-  /** Returns a text as one line, as {@link #of(byte[])} does. */
+  /** Formats text as a single line, like {@link #of(byte[])}. */
   public static String of(String text) {
     return of(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Returns a message with its lines and tabs, and with escapes for what else cannot be shown. */
+  /** Escapes the non-printable characters in a message, except for newlines and tabs. */
   public static String message(String text) {
     StringBuilder out = new StringBuilder();
     text.codePoints()
@@ -62,7 +62,10 @@ public final class SafeText {
     return out.toString();
   }
 
-  /** Returns an object as one line. Its encoder alone would escape only the controls of ASCII. */
+  /**
+   * Encodes an object as a single line, and escapes all non-printable characters. The JSON encoder
+   * escapes only ASCII control characters.
+   */
   public static String json(JsonObject object) {
     StringBuilder out = new StringBuilder();
     for (int c : object.encode().codePoints().toArray()) {
@@ -77,14 +80,17 @@ public final class SafeText {
     return out.toString();
   }
 
-  /** Adds bytes as text, or under another name as Base64 if they are not UTF-8. */
+  /**
+   * Adds bytes as a text field or, if they are not valid UTF-8, as a Base64 field whose name has
+   * the suffix {@code _base64}.
+   */
   public static JsonObject put(JsonObject object, String name, Bytes bytes) {
     return bytes.isText()
         ? object.put(name, bytes.toString())
         : object.put(name + "_base64", Base64.getEncoder().encodeToString(bytes.toArray()));
   }
 
-  /** Appends a text as it stands between quotes, and returns whether all of it is printable. */
+  /** Appends text, escaped for use inside quotes, and returns whether all of it is printable. */
   private static boolean escape(String text, StringBuilder out) {
     boolean printable = true;
     for (int at = 0; at < text.length(); at = text.offsetByCodePoints(at, 1)) {
@@ -107,7 +113,7 @@ public final class SafeText {
     return printable;
   }
 
-  /** Returns whether a terminal shows a character, rather than obeying it. */
+  /** Returns whether a terminal displays a character rather than interpreting it. */
   private static boolean isPrintable(int codePoint) {
     return switch (Character.getType(codePoint)) {
       case Character.CONTROL,

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of etcdctl for TLS, each with its environment variable. A mixin of picocli. */
+/** A picocli mixin with etcdctl's TLS options and their environment variables. */
 public class TlsOptions {
 
   private static final String DIRECTORY_VARIABLE = "ETCDCTL_CERTS_DIR";
@@ -51,10 +51,10 @@ public class TlsOptions {
       description = "Skip server certificate verification (insecure), such as for --auto-tls")
   private @Nullable Boolean skipVerify;
 
-  /** Returns the values by the names of the options. A flag wins over its variable. */
+  /** Returns the values, keyed by option name. A flag overrides its environment variable. */
   public Map<String, String> values(Map<String, String> environment) {
     Map<String, String> values = new HashMap<>();
-    // The flag --certs-dir also wins over the variables of the single files.
+    // The --certs-dir flag also overrides the environment variables for the individual files.
     Map<String, String> variables = directory == null ? environment : Map.of();
     putDirectory(
         values, directory == null ? variables.getOrDefault(DIRECTORY_VARIABLE, "") : directory);
@@ -68,10 +68,10 @@ public class TlsOptions {
   }
 
   /**
-   * Names the flags that a connection does not use. Variables are set for all commands alike, so
-   * they are not named.
+   * Reports the TLS flags that have no effect on a connection. Environment variables are not
+   * reported, because they apply to all commands.
    *
-   * @param tls of the connection; null if it has none
+   * @param tls the connection's TLS settings, or null if it does not use TLS
    */
   public final void noteIgnoredTls(Invocation invocation, @Nullable ClientTls tls) {
     Map<String, String> flags = new HashMap<>();
@@ -89,9 +89,9 @@ public class TlsOptions {
   }
 
   /**
-   * Names those of the given flags that a connection does not use.
+   * Reports which of the given flags have no effect on a connection.
    *
-   * @param prefix what the command line has before their names
+   * @param prefix what precedes the flag names on the command line, such as {@code --to-}
    */
   public static void noteIgnoredTls(
       Invocation invocation, @Nullable ClientTls tls, Map<String, String> flags, String prefix) {
@@ -104,13 +104,16 @@ public class TlsOptions {
         invocation.noteIgnored(prefix + ClientTls.SKIP_VERIFY, reason);
       }
     } else if (!tls.verifies() && flags.containsKey("cacert")) {
-      // The option still turns TLS on.
+      // Only the CA is ignored. The option still enables TLS.
       invocation.noteIgnored(
           "the CA in " + prefix + "cacert", ClientTls.SKIP_VERIFY + " accepts any certificate");
     }
   }
 
-  /** A directory without a client's certificate, such as a member's, only supplies the CA. */
+  /**
+   * Adds the files in a certificate directory. A directory without a client certificate, such as a
+   * member's, supplies only the CA.
+   */
   private static void putDirectory(Map<String, String> values, String directory) {
     if (directory.isEmpty()) {
       return;
@@ -129,7 +132,7 @@ public class TlsOptions {
     }
   }
 
-  /** Adds an option with the value of its flag or, failing that, of its environment variable. */
+  /** Adds an option's value, taken from its flag or else from its environment variable. */
   public static void put(
       Map<String, String> values,
       String name,

@@ -2,7 +2,9 @@ package io.mooring.cli.command;
 
 import io.mooring.config.ConfigException;
 
-/** The arguments of a command are wrong. The program prints the message, one line, and exits. */
+/**
+ * Thrown if a command's arguments are invalid. The program prints the one-line message and exits.
+ */
 public final class UsageException extends RuntimeException {
 
   /** etcdctl's exit code for a missing or unexpected argument. */
@@ -12,33 +14,33 @@ public final class UsageException extends RuntimeException {
 
   private final int exitCode;
 
-  /** Creates an error with an exit code that is specific to one command. */
+  /** Creates an exception with a command-specific exit code. */
   public UsageException(String message, int exitCode) {
     super(message, null, false, false);
     this.exitCode = exitCode;
   }
 
-  /** Returns the error for words that do not make up a command. Exit code 2, as in etcd. */
+  /** Returns an exception for a malformed command line. The exit code is 2, as in etcd. */
   public static UsageException syntax(String message) {
     return new UsageException(message, 2);
   }
 
-  /** Returns the error for arguments that can be parsed and cannot be used. Exit code 1. */
+  /** Returns an exception for arguments that are well-formed but unusable. The exit code is 1. */
   public static UsageException invalid(String message) {
     return new UsageException(message, 1);
   }
 
-  /** Returns the error for a value that breaks a rule. Exit code 1. */
+  /** Returns an exception for a value that violates a rule. The exit code is 1. */
   public static UsageException invalid(String name, String value, String rule) {
     return invalid(name + ": " + ConfigException.quote(value) + ": " + rule);
   }
 
-  /** Returns the error for a file or directory that cannot be used. Exit code 1. */
+  /** Returns an exception for an unusable file or directory. The exit code is 1. */
   public static UsageException invalidFile(String name, String path, String rule) {
     return invalid(String.valueOf(ConfigException.file(name, path, rule).getMessage()));
   }
 
-  /** The exit code of the process. */
+  /** Returns the process exit code. */
   public int exitCode() {
     return exitCode;
   }

@@ -6,7 +6,7 @@ import io.mooring.config.GoDuration;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Reads the values of options. Each method throws a {@link UsageException} with the name. */
+/** Parses option values. An invalid value causes a {@link UsageException} that names the option. */
 public final class Values {
 
   /** The first low surrogate; see {@link #argument}. */
@@ -14,7 +14,7 @@ public final class Values {
 
   private Values() {}
 
-  /** Reads a whole number from {@code min} to {@code max}, both included. */
+  /** Parses an integer between {@code min} and {@code max}, inclusive. */
   public static long number(String name, String text, long min, long max) {
     try {
       long number = Long.parseLong(text);
@@ -22,13 +22,13 @@ public final class Values {
         return number;
       }
     } catch (NumberFormatException e) {
-      // Refused below, like a number out of range.
+      // Rejected below, like an out-of-range number.
     }
     String range = max == Long.MAX_VALUE ? "from " + min : "from " + min + " to " + max;
     throw UsageException.invalid(name, text, "must be a number " + range);
   }
 
-  /** Reads a positive duration as Go writes it, such as {@code 1m30s}, or a number of seconds. */
+  /** Parses a positive duration in Go syntax, such as {@code 1m30s}, or a number of seconds. */
   public static Duration duration(String name, String text) {
     Long nanos = GoDuration.parse(text.matches("\\d+") ? text + "s" : text);
     if (nanos == null || nanos <= 0) {
@@ -37,7 +37,7 @@ public final class Values {
     return Duration.ofNanos(nanos);
   }
 
-  /** Refuses the name of a new user or role that is empty, or that the JVM could not decode. */
+  /** Rejects a new user or role name that is empty, or that the JVM could not decode. */
   public static void checkName(String name, String text) {
     if (text.isEmpty() || text.contains("\ufffd")) {
       throw UsageException.invalid(
@@ -45,7 +45,7 @@ public final class Values {
     }
   }
 
-  /** Reads the id of a lease. */
+  /** Parses a hexadecimal lease ID. */
   public static long leaseId(String text) {
     if (!text.matches("\\p{XDigit}{1,16}")) {
       throw UsageException.invalid("lease", text, "must be up to 16 hexadecimal digits");
@@ -53,7 +53,7 @@ public final class Values {
     return Long.parseUnsignedLong(text, 16);
   }
 
-  /** Reads the name of a namespace. */
+  /** Parses a namespace name. */
   public static Namespace namespace(String text) {
     if (!Namespace.isName(text)) {
       throw UsageException.invalid(
@@ -64,7 +64,10 @@ public final class Values {
     return Namespace.of(text);
   }
 
-  /** Returns an argument as UTF-8, unless the JVM has replaced bytes that it could not decode. */
+  /**
+   * Encodes an argument as UTF-8, or reverses {@link #argument}. Rejects an argument in which the
+   * JVM replaced undecodable bytes.
+   */
   public static Bytes bytes(String name, String text) {
     if (text.contains("\ufffd")) {
       throw UsageException.invalid(
@@ -94,7 +97,7 @@ public final class Values {
     return text.toString();
   }
 
-  /** Reads the value of a switch in the spellings of Go, as in {@code --skip-hash-check=1}. */
+  /** Parses a boolean flag value in Go syntax, as in {@code --skip-hash-check=1}. */
   public static boolean isOn(String name, String text) {
     return switch (text.toLowerCase(Locale.ROOT)) {
       case "true", "t", "1" -> true;

@@ -20,12 +20,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The command {@code mooring import}. It lets a running store follow another one, until clients
- * switch over. Both may be Mooring or etcd.
+ * The {@code mooring import} command, which replicates one running store to another until the
+ * clients cut over. Each store may be Mooring or etcd.
  *
- * <p>The target starts from a backup of the source. From then on, each revision of the source
- * becomes one request to the target, which gives it the same number. So the revisions that clients
- * have seen stay valid, and one hash of the whole history proves that nothing is missing.
+ * <p>The target is restored from a backup of the source. Each later source revision is then
+ * replayed as a single request, so it gets the same revision number on the target. The revisions
+ * that clients have seen therefore remain valid, and one hash of the entire history verifies that
+ * nothing is missing.
  */
 @CommandLine.Command(
     name = "import",
@@ -61,15 +62,15 @@ import picocli.CommandLine.Option;
     })
 public final class ImportCommand implements Command {
 
-  /** The answer to the first signal. */
+  /** The message printed on the first signal. */
   public static final String SWITCHING =
       "cutting over as soon as the target has caught up; all clients of the source must be"
           + " stopped. Press Ctrl-C again to abort";
 
-  /** The exit code after the second signal, which is that of a shell after Ctrl-C. */
+  /** The exit code after a second signal, which matches a shell's exit code after Ctrl-C. */
   private static final int GIVEN_UP = 130;
 
-  /** What to do when the target cannot follow any more. */
+  /** The advice to print when replication to the target cannot continue. */
   static final String BEGIN_AGAIN = "Start over with a new backup";
 
   private static final long RETRY_MS = 500;
@@ -139,7 +140,7 @@ public final class ImportCommand implements Command {
       if (password != null && target.login() == null) {
         invocation.noteIgnored("--to-password", "neither --to-user nor --user is set");
       }
-      // A wrong address or option is an error now. Later, the source may be away for a while.
+      // Fail fast on a wrong address or option. From here on, source outages are tolerated.
       StoreFollower.newestRevision(source);
       follow(source, target, switching::get, invocation.out());
       return 0;
@@ -164,8 +165,8 @@ public final class ImportCommand implements Command {
   }
 
   /**
-   * Follows the source until the switch. After each interruption, connects again, and prints each
-   * reason once.
+   * Replicates the source until the cutover. Reconnects after each interruption, and prints each
+   * distinct reason once per interruption.
    */
   private static void follow(
       RemoteCluster source, RemoteCluster target, BooleanSupplier switching, PrintStream out) {

@@ -20,25 +20,28 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leases of a store that follows another one. None of them may expire there: the end of a lease
- * deletes keys, and the store that is followed decides when this happens. So all of them are
- * renewed, and revoked when they have ended at the source and have no keys any more.
+ * Mirrors the source's leases on the target. A lease must never expire on the target, because
+ * expiry deletes keys and only the source may decide when that happens. All leases are therefore
+ * renewed, and each is revoked only once it is gone from the source and has no keys left.
  *
- * <p>A watch does not show leases. They are read when a key needs one, and all of them from time to
- * time.
+ * <p>Watches do not report leases, so a lease is fetched when a key first needs it, and the full
+ * list is reconciled periodically.
  */
 final class ImportedLeases {
 
   private static final long RENEWAL_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(300);
   private static final long ROUND_LIMIT_SECONDS = 3;
 
-  /** TTL of a lease that has already ended at the source, while its keys still arrive. */
+  /**
+   * The TTL for a lease that is already gone from the source while its keys are still being
+   * replayed.
+   */
   private static final long ENDED_TTL_SECONDS = 60;
 
   private final RemoteCluster source;
   private final RemoteCluster target;
 
-  /** The time of the next renewal, by lease. Threads of the target's client renew them. */
+  /** The next renewal time by lease ID. Renewals run on the threads of the target's client. */
   private final Map<Long, Long> renewAtNs = new ConcurrentHashMap<>();
 
   private volatile @Nullable Long expired;
@@ -50,9 +53,9 @@ final class ImportedLeases {
   }
 
   /**
-   * Begins to renew the leases that the target has, after each new connection to it.
+   * Starts renewing the target's existing leases. Called after each connection to the target.
    *
-   * @throws StartException when one has expired meanwhile
+   * @throws StartException if a lease has expired in the meantime
    */
   void resume() {
     check();
@@ -65,12 +68,12 @@ final class ImportedLeases {
     found.forEach(id -> renewAtNs.put(id, System.nanoTime()));
   }
 
-  /** The rounds end with the client of the target. */
+  /** Schedules the next renewal round. The rounds stop when the target's client is closed. */
   private void renewLater() {
     target.transport().schedule(RENEWAL_CHECK_NS, this::renew);
   }
 
-  /** Sends all renewals that are due in one stream. What fails is due again in the next round. */
+  /** Sends all due renewals on one stream. Failed renewals are retried in the next round. */
   private void renew() {
     long nowNs = System.nanoTime();
     List<Long> due =
@@ -96,7 +99,7 @@ final class ImportedLeases {
                 });
   }
 
-  /** Takes the answers to the renewals of one stream, on the client's event loop. */
+  /** Receives the responses for one renewal round, on the client's event loop. */
   private final class Round implements Stream.Observer<LeaseKeepAliveResponse> {
 
     final CompletableFuture<Boolean> ended = new CompletableFuture<>();
@@ -123,7 +126,7 @@ final class ImportedLeases {
   private void renewed(LeaseKeepAliveResponse response) {
     long id = response.getID();
     if (response.getTTL() > 0) {
-      // Three renewals in each TTL, so one may be late.
+      // Renew three times per TTL, so that one late renewal does no harm.
       long nextNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(response.getTTL()) / 3;
       renewAtNs.computeIfPresent(id, (same, old) -> nextNs);
     } else if (renewAtNs.remove(id) != null) {
@@ -132,9 +135,9 @@ final class ImportedLeases {
   }
 
   /**
-   * Fails if a lease has expired at the target.
+   * Checks that no lease has expired on the target.
    *
-   * @throws StartException names the lease
+   * @throws StartException with the ID of the expired lease
    */
   void check() {
     Long id = expired;
@@ -152,7 +155,9 @@ final class ImportedLeases {
             ImportCommand.BEGIN_AGAIN));
   }
 
-  /** Grants the lease of a key that is about to be written; 0 is none. */
+  /**
+   * Ensures that the target has the lease of a key that is about to be written. 0 means no lease.
+   */
   void need(long id) {
     if (id != 0 && !renewAtNs.containsKey(id)) {
       long ttl = timeToLive(source, id, false).getGrantedTTL();
@@ -166,12 +171,12 @@ final class ImportedLeases {
     }
   }
 
-  /** Grants and revokes what the source has granted and revoked meanwhile. */
+  /** Grants and revokes leases on the target to match the source. */
   void match() {
     Set<Long> wanted = ids(source);
     wanted.forEach(this::need);
     for (long id : List.copyOf(renewAtNs.keySet())) {
-      // The deletes of its keys may still have to arrive.
+      // Keep a lease that still has keys, because their deletions may not have been replayed yet.
       if (!wanted.contains(id) && timeToLive(target, id, true).getKeysCount() == 0) {
         renewAtNs.remove(id);
         target.await(target.client().leases().revoke(id));

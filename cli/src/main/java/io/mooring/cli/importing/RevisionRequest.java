@@ -15,14 +15,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Makes the request that repeats the changes of one revision in another store, in the same order.
- * It is no larger than the one that made them, so the other store accepts it, too.
+ * Builds the request that replays one revision's changes on another store, in the same order. The
+ * request is no larger than the original, so the other store also accepts it.
  */
 final class RevisionRequest {
 
   /**
-   * Operations side by side. A server counts those of all levels above an operation, up to 128, so
-   * 32 and six levels of 16 are possible.
+   * The maximum number of top-level operations. A server limits the operations on an operation's
+   * own level and all enclosing levels to 128 in total, which allows 32 plus six nested levels of
+   * 16.
    */
   static final int MAX_OPS = 32;
 
@@ -43,7 +44,7 @@ final class RevisionRequest {
       ops.add(operation(event));
     }
     if (keys.size() < events.size()) {
-      // A key may be put and then deleted only by transactions of their own inside this one.
+      // A transaction can put and then delete the same key only in separate nested transactions.
       ops.replaceAll(op -> nested(List.of(op)));
     }
     while (ops.size() > MAX_OPS) {
@@ -57,8 +58,8 @@ final class RevisionRequest {
   }
 
   /**
-   * Returns whether a revision looks like the delete of a whole range. If the range has no other
-   * keys, one request with it has the same effect, and is much smaller.
+   * Returns whether a revision consists only of deletes in ascending key order, like a range
+   * delete. If the range contains no other keys, one much smaller request has the same effect.
    */
   static boolean deletesInOrder(List<Event> events) {
     for (int i = 0; i < events.size(); i++) {
@@ -79,7 +80,7 @@ final class RevisionRequest {
     return event.getType() == EventType.DELETE;
   }
 
-  /** Returns the operation that repeats one change. */
+  /** Returns the operation that replays one event. */
   static RequestOp operation(Event event) {
     RequestOp.Builder op = RequestOp.newBuilder();
     return isDelete(event)

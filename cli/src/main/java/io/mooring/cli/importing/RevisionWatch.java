@@ -23,22 +23,28 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches all keys of a cluster, and returns its changes one whole revision after the other. Used
- * by one thread, which waits for them.
+ * Watches all keys in a cluster, and returns the changes one complete revision at a time. Used by a
+ * single thread, which blocks while waiting for changes.
  */
 final class RevisionWatch implements AutoCloseable {
 
-  /** Updates that may wait to be read. Then the listener blocks, and the client holds back. */
+  /**
+   * The maximum number of unread updates. Beyond that, the listener blocks and the client applies
+   * backpressure.
+   */
   private static final int AHEAD = 16;
 
   /**
-   * All changes of one revision.
+   * All changes in one revision.
    *
-   * @param events in the order in which they were made
+   * @param events in their original order
    */
   record Revision(long number, List<Event> events) {}
 
-  /** What the listener has got: the changes of whole revisions, or the end of the watch. */
+  /**
+   * An item from the listener: either the events of complete revisions, or the error that ended the
+   * watch.
+   */
   private record Received(List<WatchEvent> events, @Nullable MooringException error) {}
 
   private final BlockingQueue<Received> received = new LinkedBlockingQueue<>();
@@ -48,9 +54,9 @@ final class RevisionWatch implements AutoCloseable {
   private final Watcher watcher;
 
   /**
-   * Begins a watch.
+   * Starts a watch.
    *
-   * @param from the first revision to return; it may be in the future
+   * @param from the first revision to return, which may be in the future
    */
   RevisionWatch(RemoteCluster source, long from) {
     this.source = source;
@@ -71,10 +77,10 @@ final class RevisionWatch implements AutoCloseable {
   }
 
   /**
-   * Returns the next revision; null if there is none within the time.
+   * Returns the next revision, or null if none arrives within the time limit.
    *
-   * @throws RemoteCluster.UnavailableException when the watch has ended, and may be opened again
-   * @throws StartException when the next revision is compacted, or must not be read
+   * @throws RemoteCluster.UnavailableException if the watch has ended but can be reopened
+   * @throws StartException if the next revision has been compacted, or the user may not read it
    */
   @Nullable Revision next(long limitMs) {
     if (unread.isEmpty()) {
@@ -129,6 +135,6 @@ final class RevisionWatch implements AutoCloseable {
   @Override
   public void close() {
     watcher.close();
-    capacity.release(AHEAD); // for a call of the listener that is under way
+    capacity.release(AHEAD); // unblocks a listener call that is in progress
   }
 }

@@ -12,10 +12,10 @@ import io.mooring.member.bootstrap.RemoteCluster.UnavailableException;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Proves that a store has the same history as the one that it follows. */
+/** Verifies that the target has the same history as the source. */
 final class StoreComparison {
 
-  /** For calls that read the whole store. */
+  /** The timeout for calls that read the entire store. */
   private static final Duration HASH_LIMIT = Duration.ofMinutes(30);
 
   private final RemoteCluster source;
@@ -27,12 +27,12 @@ final class StoreComparison {
   }
 
   /**
-   * Compares all keys, values and revisions since the last compaction. The target is compacted like
-   * the source before.
+   * Compares all keys, values and revisions since the last compaction. The target is first
+   * compacted to the same revision as the source.
    *
-   * @param at the last revision that counts; both stores have it
-   * @return the hash of both
-   * @throws StartException when they differ
+   * @param at the last revision to compare, which both stores must have reached
+   * @return the hash, which is the same for both stores
+   * @throws StartException if the stores differ
    */
   String check(long at) {
     HashKVResponse wanted = hash(source, at);
@@ -81,7 +81,10 @@ final class StoreComparison {
     }
   }
 
-  /** Returns what to do about users and roles, which do not follow; empty if they are equal. */
+  /**
+   * Compares the auth state, which is not replicated. Returns advice for the operator, or an empty
+   * string if it matches.
+   */
   String adviceOnUsers() {
     try {
       AuthStatusResponse before = users(source);
@@ -93,7 +96,7 @@ final class StoreComparison {
                   + " on the target); apply the same changes to the target")
               .formatted(before.getAuthRevision(), after.getAuthRevision());
     } catch (StartException e) {
-      // etcd has this call from 3.5 on.
+      // etcd supports this call only since 3.5.
       return "users and roles were not compared: " + e.getMessage();
     }
   }

@@ -24,9 +24,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Lets a store, the target, repeat each change of another one, the source. Each revision of the
- * source becomes one request to the target, which gives it the same number. Any other number shows
- * that the target has another client.
+ * Replays every change from a source store on a target store. Each source revision becomes one
+ * request to the target, which must assign it the same revision number. Any other number means that
+ * another client has written to the target.
  */
 final class StoreFollower {
 
@@ -41,10 +41,10 @@ final class StoreFollower {
   private final WritePipeline pipeline;
   private final PrintStream out;
 
-  /** The revision up to which the target has followed; -1 before the first comparison. */
+  /** The last revision confirmed on the target, or -1 before the first comparison. */
   private long revision = -1;
 
-  /** The revision that was sent last. This and those before may have arrived without an answer. */
+  /** The last revision sent. It and earlier ones may have been applied even without a response. */
   private long sent;
 
   StoreFollower(RemoteCluster source, RemoteCluster target, PrintStream out) {
@@ -57,11 +57,11 @@ final class StoreFollower {
   }
 
   /**
-   * Finds out where the target is, at the begin and after each interruption. Its leases come first,
-   * since they expire.
+   * Determines the target's revision, at startup and after each interruption. Lease renewal is
+   * resumed before the source is contacted, because the leases could otherwise expire.
    *
-   * @throws UnavailableException when one of the stores does not answer now
-   * @throws StartException when the target cannot follow the source
+   * @throws UnavailableException if either store is currently unreachable
+   * @throws StartException if the source cannot be replicated to this target
    */
   void connect() {
     pipeline.clear();
@@ -86,9 +86,9 @@ final class StoreFollower {
   }
 
   /**
-   * Returns the revision of the target after all that was sent to it. A read would not do: it may
-   * miss a write that the leader has in its log and commits a moment later. So this is a write that
-   * never has an effect, and comes after that one in the log.
+   * Returns the target's revision after all requests sent so far. A read could miss a write that is
+   * in the leader's log but not yet committed, so this sends a no-op write, which the log orders
+   * after it.
    */
   private long settledRevision() {
     TxnRequest nothing =
@@ -107,10 +107,10 @@ final class StoreFollower {
   }
 
   /**
-   * Repeats the changes of the source until both are equal and the operator wants to switch.
+   * Replays the source's changes until the operator requests the cutover and both stores are equal.
    *
-   * @throws UnavailableException after an interruption; {@link #connect} comes next
-   * @throws StartException when the target cannot follow any longer
+   * @throws UnavailableException after an interruption; call {@link #connect} next
+   * @throws StartException if replication cannot continue
    */
   void follow(BooleanSupplier switching) {
     try (RevisionWatch watch = new RevisionWatch(source, revision + 1)) {
@@ -146,10 +146,10 @@ final class StoreFollower {
       }
       long nowNs = System.nanoTime();
       if (nowNs - reportNs >= REPORT_NS) {
-        confirmAll(); // a lease without keys may still get some
+        confirmAll(); // pending writes may attach keys to a lease that looks empty
         leases.check();
         leases.match();
-        // This also notices a source that is gone without closing the connection.
+        // This call also detects a source that has failed without closing the connection.
         long behind = newestRevision(source) - revision;
         if (revision != reported) {
           out.printf(
@@ -165,7 +165,7 @@ final class StoreFollower {
     }
   }
 
-  /** Makes the changes of a revision in the target, which must give them the same revision. */
+  /** Replays a revision on the target, which must assign it the same revision number. */
   private void apply(Revision next) {
     if (next.number() != sent + 1) {
       throw new StartException(
@@ -196,7 +196,7 @@ final class StoreFollower {
     made(pipeline.confirm());
   }
 
-  /** Counts a revision that the target has made. */
+  /** Records a revision that the target has applied, and checks that it is the expected one. */
   private void made(long found) {
     if (found != revision + 1) {
       throw foreignWrite(found, revision + 1);
@@ -224,7 +224,7 @@ final class StoreFollower {
     return RevisionRequest.of(events);
   }
 
-  /** Returns the revision of the target after the request. */
+  /** Sends a request to the target and returns the resulting revision. */
   private long send(Message request) {
     if (request instanceof PutRequest put) {
       return target.call(Rpc.PUT, put).getHeader().getRevision();
@@ -235,7 +235,7 @@ final class StoreFollower {
     return target.call(Rpc.DELETE_RANGE, (DeleteRangeRequest) request).getHeader().getRevision();
   }
 
-  /** Returns the newest revision of a cluster, by a linearizable read. */
+  /** Returns a cluster's current revision, using a linearizable read. */
   static long newestRevision(RemoteCluster cluster) {
     return cluster.await(cluster.client().execute(Get.key("\0").countOnly())).revision();
   }

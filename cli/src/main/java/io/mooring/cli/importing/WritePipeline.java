@@ -20,20 +20,25 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Repeats revisions in another store, many at a time: with one round trip for each of them, the
- * copy of a busy store would fall further and further behind.
+ * Replays revisions on another store with many requests in flight. With one round trip per
+ * revision, the target would fall ever further behind a busy source.
  *
- * <p>Each revision must get its own number again, but a server may handle requests in another order
- * than they were sent. So each one has two conditions: the change before it is there, and its own
- * is not. A request that comes too early changes nothing, and is sent again when its turn has come.
+ * <p>Each revision must get its original number, but a server may process requests out of order.
+ * Each request is therefore a transaction with two conditions: the preceding change has been
+ * applied, and its own change has not. A request that arrives too early has no effect, and is
+ * resent when it becomes the oldest.
  *
- * <p>This is for revisions with one small change, as almost all are. Used by one thread.
+ * <p>The pipeline accepts only revisions with a single small change, which almost all are. Used by
+ * a single thread.
  */
 final class WritePipeline {
 
   private static final int MAX_REQUESTS = 128;
 
-  /** Far below what a server accepts, since the conditions make a request larger. */
+  /**
+   * The size limit for one change. It is far below the server's limit, because the conditions
+   * enlarge the request.
+   */
   private static final int MAX_BYTES = 64 << 10;
 
   private final RemoteCluster target;
@@ -55,9 +60,9 @@ final class WritePipeline {
   }
 
   /**
-   * Returns whether the oldest answer must come before the next revision is sent: when too many are
-   * missing, and after a delete. For no condition can tell a key that is gone from one that has yet
-   * to come.
+   * Returns whether the oldest request must be confirmed before the next revision is sent. This is
+   * the case if too many are in flight or the last one is a delete, because no condition can
+   * distinguish a deleted key from one that has not been written yet.
    */
   boolean mustWait() {
     Write last = writes.peekLast();
@@ -68,13 +73,16 @@ final class WritePipeline {
     return change.getType() == EventType.DELETE;
   }
 
-  /** Forgets all requests after a failure, once the client has stopped trying each of them. */
+  /**
+   * Discards all requests after a failure. Waits until the client has stopped retrying each of
+   * them.
+   */
   void clear() {
     writes.forEach(write -> target.await(write.answer.handle((answer, failure) -> true)));
     writes.clear();
   }
 
-  /** Sends the next revision. The caller has looked at {@link #mustWait}. */
+  /** Sends the next revision. The caller must check {@link #mustWait} first. */
   void send(Revision revision) {
     Event change = revision.events().get(0);
     Write before = writes.peekLast();
@@ -83,10 +91,10 @@ final class WritePipeline {
   }
 
   /**
-   * Waits for the answer to the oldest request.
+   * Waits for the response to the oldest request.
    *
-   * @return the revision that the change has got
-   * @throws UnavailableException if it is unknown whether the change was made
+   * @return the revision that the target assigned to the change
+   * @throws UnavailableException if it is unknown whether the change was applied
    */
   long confirm() {
     Write oldest = writes.element();
@@ -103,9 +111,9 @@ final class WritePipeline {
   }
 
   /**
-   * Makes the request for a change.
+   * Builds the conditional request for a change.
    *
-   * @param before the put of the revision before, if that may not have arrived yet
+   * @param before the previous revision's put if it may still be in flight, or else null
    */
   static TxnRequest request(Event change, @Nullable Event before) {
     KeyValue made = change.getKv();
@@ -120,7 +128,7 @@ final class WritePipeline {
         .build();
   }
 
-  /** A condition for the revision of a key, which is 0 for a key that does not exist. */
+  /** Returns a comparison of a key's mod revision, which is 0 if the key does not exist. */
   private static Compare modified(ByteString key, CompareResult result, long revision) {
     return Compare.newBuilder()
         .setKey(key)

@@ -1,4 +1,7 @@
-/** {@code mooring import}, which lets a store follow another one. Internal: not a supported API. */
+/**
+ * The {@code mooring import} command, which replicates a live cluster to a new one. Start with
+ * {@link io.mooring.cli.importing.ImportCommand}. Internal: not a supported API.
+ */
 @NullMarked
 package io.mooring.cli.importing;
 

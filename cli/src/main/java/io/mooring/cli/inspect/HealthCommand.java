@@ -31,8 +31,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The command {@code mooring health}, for container engines and scripts on machines without {@code
- * etcdctl} or {@code curl}. Without TLS it needs only the JDK, so it ends within half a second.
+ * The {@code mooring health} command, for container engines and scripts on machines without {@code
+ * etcdctl} or {@code curl}. Without TLS it uses only the JDK, so it finishes within half a second.
  */
 @CommandLine.Command(
     name = "health",
@@ -49,7 +49,7 @@ public final class HealthCommand implements Command {
   private static final String DEFAULT_ADDRESS = "127.0.0.1:2379";
   private static final String DEFAULT_PATH = "/health";
 
-  /** A member answers after 7 seconds at the latest, when its cluster has no leader. */
+  /** Long enough for a member without a leader, which takes up to 7 seconds to respond. */
   private static final int LIMIT_MS = 8_000;
 
   @Parameters(
@@ -135,7 +135,7 @@ public final class HealthCommand implements Command {
         return new URL(text.matches("https?://[^/]+") ? text + DEFAULT_PATH : text);
       }
     } catch (MalformedURLException e) {
-      // Refused below, like another scheme.
+      // Rejected below, like an unsupported scheme.
     }
     throw UsageException.invalid(
         "health", text, "must be http://HOST:PORT or https://HOST:PORT, with an optional path");
@@ -149,7 +149,7 @@ public final class HealthCommand implements Command {
     }
   }
 
-  /** Prints the answer, and returns whether the member is healthy. */
+  /** Requests the URL, prints the response body, and returns whether the member is healthy. */
   private static boolean ask(URL url, @Nullable ClientTls tls, Consumer<String> out)
       throws IOException {
     HttpURLConnection connection = (HttpURLConnection) url.openConnection();

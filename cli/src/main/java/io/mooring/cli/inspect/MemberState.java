@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * What a member says about itself, in its status or on its {@link PublicPages}.
+ * A member's self-reported state, from its status response or its {@link PublicPages}.
  *
- * @param clusterId the pages do not have it
- * @param version of etcd's API
- * @param index of the newest entry that it knows to be committed
+ * @param clusterId empty if the state comes from the HTTP pages, which don't report it
+ * @param version the etcd API version
+ * @param index the member's commit index
  */
 record MemberState(
     long id,

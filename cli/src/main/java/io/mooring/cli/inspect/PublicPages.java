@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the pages that a member serves without a login. With {@code --listen-client-http-urls} an
- * endpoint has none, since it serves gRPC alone. Its methods block.
+ * Reads the HTTP pages that a member serves without authentication. If the member uses {@code
+ * --listen-client-http-urls}, its client endpoint serves only gRPC and has no such pages. All
+ * methods block.
  */
 record PublicPages(RemoteCluster cluster, String url) {
 
@@ -26,25 +27,25 @@ record PublicPages(RemoteCluster cluster, String url) {
   private static final Pattern DAMAGED_MEMBER =
       Pattern.compile("(?m)^mooring_member_damaged\\{member=\"(\\w+)\",state=\"(\\w+)\"} 1");
 
-  /** The release and the storage engine of a member; each is empty if it cannot be known. */
+  /** A member's release and storage engine. Each is empty if unknown. */
   record Build(String release, String engine) {
     static final Build UNKNOWN = new Build("", "");
   }
 
   /**
-   * What a member knows about damage.
+   * A member's view of store verification and corruption.
    *
-   * @param verified the end of the last complete verification of its store; null for none
-   * @param damagedMembers the state of each, by its id in hexadecimal digits
+   * @param verified when its last complete store verification finished, or null if there was none
+   * @param damagedMembers the state of each corrupt member, keyed by hexadecimal member ID
    */
   record Integrity(@Nullable Instant verified, Map<String, String> damagedMembers) {
     static final Integrity UNKNOWN = new Integrity(null, Map.of());
   }
 
   /**
-   * How far back the history reaches.
+   * How much history a member retains.
    *
-   * @param seconds at least
+   * @param seconds a lower bound on the age of the history
    */
   record History(long oldestRevision, long seconds) {}
 
@@ -56,10 +57,10 @@ record PublicPages(RemoteCluster cluster, String url) {
   }
 
   /**
-   * What the page of metrics adds to a status.
+   * The metrics that supplement a member's status.
    *
-   * @param history null if the member does not tell
-   * @param quota null if the member does not report one
+   * @param history null if the member does not report it
+   * @param quota null if the member does not report it
    */
   record Figures(Integrity integrity, @Nullable History history, @Nullable Quota quota) {
     static final Figures UNKNOWN = new Figures(Integrity.UNKNOWN, null, null);
@@ -108,7 +109,10 @@ record PublicPages(RemoteCluster cluster, String url) {
     }
   }
 
-  /** The status has only the version of etcd's API, which is the same for many releases. */
+  /**
+   * Reads {@code /version}. The status response contains only the etcd API version, which many
+   * releases share.
+   */
   Build build() {
     try {
       JsonObject page = json("/version");
@@ -124,10 +128,11 @@ record PublicPages(RemoteCluster cluster, String url) {
   }
 
   /**
-   * Returns the state of a member that knows no leader. With users its status needs a login, and a
-   * login with a password needs a leader. Yet an operator must compare the survivors just then.
+   * Returns the state of a member that has no leader. With authentication enabled, the status call
+   * requires credentials, and password authentication requires a leader. Yet this is exactly when
+   * an operator needs to compare the surviving members.
    *
-   * @return null if the member knows a leader, or the pages cannot be read
+   * @return null if the member has a leader, or the pages cannot be read
    */
   @Nullable MemberState stateWithoutLeader() {
     try {

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
-/** The command {@code mooring status}. */
+/** The {@code mooring status} command. */
 @CommandLine.Command(
     name = "status",
     description = {
@@ -49,10 +49,13 @@ import picocli.CommandLine;
     })
 public final class StatusCommand extends ClientCommand {
 
-  /** An alarm in the errors of a status, in etcd's format. Every member lists every alarm. */
+  /**
+   * Matches an alarm in the errors of a status response, in etcd's format. Every member lists every
+   * alarm.
+   */
   private static final Pattern ALARM = Pattern.compile("memberID:(\\d+) +alarm:(\\w+)$");
 
-  /** The answer of a member, or why there is none. */
+  /** A member's state, or the reason why it is unavailable. */
   private record Answer(
       String url,
       @Nullable MemberState status,
@@ -80,7 +83,7 @@ public final class StatusCommand extends ClientCommand {
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
     List<Answer> answers = new ArrayList<>(ask(cluster, cluster.endpoints()));
-    // Without a leader nobody can tell the members, and the endpoints are all there is to show.
+    // Listing the members requires a leader. Without one, show only the given endpoints.
     List<Member> members =
         answers.stream().anyMatch(Answer::hasLeader)
             ? cluster.await(cluster.client().cluster().members())
@@ -97,7 +100,7 @@ public final class StatusCommand extends ClientCommand {
         new Table(
             "NAME", "ENDPOINT", "ID", "ROLE", "VERSION", "TERM", "REVISION", "SIZE", "ENGINE");
     FailureTolerance tolerance = members.isEmpty() ? null : tolerance(members, answers);
-    // A damaged member serves no clients, but has told the others.
+    // A corrupt member does not serve clients, but it reports its state to the other members.
     Map<String, String> damaged = new TreeMap<>();
     answers.forEach(answer -> damaged.putAll(answer.integrity().damagedMembers()));
     damaged.forEach(
@@ -151,7 +154,7 @@ public final class StatusCommand extends ClientCommand {
     return problems.isEmpty() ? 0 : 1;
   }
 
-  /** Asks all members at once. */
+  /** Queries the status of all members concurrently. */
   private static List<Answer> ask(RemoteCluster cluster, List<String> urls) {
     List<CompletableFuture<MemberStatus>> calls = new ArrayList<>();
     for (String url : urls) {
@@ -211,7 +214,10 @@ public final class StatusCommand extends ClientCommand {
         .orElse("");
   }
 
-  /** Returns a line with the reach of the history, which the oldest member knows best. */
+  /**
+   * Returns a line that shows how much history is retained. It uses the highest compaction revision
+   * and the longest age reported for it, because each member knows only a lower bound.
+   */
   private static String history(List<Answer> answers) {
     return answers.stream()
         .flatMap(answer -> Stream.ofNullable(answer.figures.history()))
@@ -234,7 +240,7 @@ public final class StatusCommand extends ClientCommand {
     return minutes < 120 ? minutes + " min" : minutes / 60 + " h";
   }
 
-  /** Returns a line with the age of each store's last verification; nothing if none is known. */
+  /** Returns a line with the age of each store's last verification, or "" if none is known. */
   private static String verifications(List<Answer> answers, List<Member> members) {
     StringJoiner line = new StringJoiner(", ", "Stores verified: ", ".\n").setEmptyValue("");
     for (Answer answer : answers) {
@@ -247,7 +253,9 @@ public final class StatusCommand extends ClientCommand {
     return line.toString();
   }
 
-  /** Counts a voter as up if it answers and knows a leader. */
+  /**
+   * Computes the failure tolerance. A voting member counts as up if it responds and has a leader.
+   */
   private static FailureTolerance tolerance(List<Member> members, List<Answer> answers) {
     List<Member> voters = members.stream().filter(member -> !member.isLearner()).toList();
     long up =

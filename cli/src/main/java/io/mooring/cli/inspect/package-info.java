@@ -1,6 +1,6 @@
 /**
- * The commands that ask a running cluster about itself, and change nothing. Internal: not a
- * supported API.
+ * Read-only commands that report the state of a running cluster. Start with {@link
+ * io.mooring.cli.inspect.StatusCommand}. Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.cli.inspect;

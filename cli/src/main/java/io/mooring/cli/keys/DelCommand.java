@@ -15,7 +15,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The command {@code mooring del}. */
+/** The {@code mooring del} command. */
 @CommandLine.Command(
     name = "del",
     description = {

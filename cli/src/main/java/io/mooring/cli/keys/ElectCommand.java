@@ -17,7 +17,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring elect}. */
+/** The {@code mooring elect} command. */
 @CommandLine.Command(
     name = "elect",
     exitCodeOnInvalidInput = UsageException.ETCDCTL_BAD_ARGUMENTS,
@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class ElectCommand extends HoldCommand {
 
-  /** The same as in etcdctl. */
+  /** The session TTL, which matches etcdctl's. */
   private static final Duration TTL = Duration.ofSeconds(60);
 
   @Parameters(

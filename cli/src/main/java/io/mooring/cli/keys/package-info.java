@@ -1,4 +1,7 @@
-/** The commands for keys, leases, locks and elections. Internal: not a supported API. */
+/**
+ * Commands for keys, leases, locks and elections. Start with {@link
+ * io.mooring.cli.keys.GetCommand}. Internal: not a supported API.
+ */
 @NullMarked
 package io.mooring.cli.keys;
 
