@@ -25,7 +25,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The command {@code mooring get}. */
+/** The {@code mooring get} command. */
 @CommandLine.Command(
     name = "get",
     description = {
@@ -101,7 +101,7 @@ public final class GetCommand extends ClientCommand {
       invocation.out().println(json() ? new JsonObject().put("count", count) : count);
       return 0;
     }
-    // In the order of the keys, a range of any size comes page by page.
+    // In ascending key order, the read is paginated, so the range can have any size.
     Iterator<KeyValue> found =
         single || !sortBy.equalsIgnoreCase("key") || isDescending()
             ? client.execute(sorted(get)).keyValues().iterator()
@@ -133,7 +133,7 @@ public final class GetCommand extends ClientCommand {
     }
     boolean exact = !invocation.host().writesTerminal();
     PrintStream out = invocation.out();
-    // As in etcdctl, --keys-only still prints a line for each value, which is empty.
+    // As in etcdctl, --keys-only still prints an empty line for each value.
     Consumer<KeyValue> printer =
         keysOnly ? found -> KeyPrinter.lines(found, out) : found -> print(found, exact, out);
     return new TxnOperation<>(

@@ -43,9 +43,9 @@ abstract class HoldCommand extends ClientCommand {
   }
 
   /**
-   * Prints the holder's key, and releases the hold when a signal arrives.
+   * Prints the holder's key, and releases the lock or leadership when a signal arrives.
    *
-   * @param lost the start of the error message if the hold ends first
+   * @param lost the error message prefix to use if it is lost before then
    */
   final int holdUntilInterrupted(
       RemoteCluster cluster, Hold hold, String lost, Invocation invocation) {

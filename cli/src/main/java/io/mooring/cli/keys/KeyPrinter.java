@@ -6,7 +6,7 @@ import io.mooring.client.KeyValue;
 import io.vertx.core.json.JsonObject;
 import java.io.PrintStream;
 
-/** The forms in which the commands print a key. */
+/** Prints keys and values as text or JSON. */
 final class KeyPrinter {
 
   private KeyPrinter() {}
@@ -16,7 +16,7 @@ final class KeyPrinter {
     out.println(SafeText.of(bytes.toArray()));
   }
 
-  /** Prints a line with the key and one with its value, as etcdctl does. */
+  /** Prints a key and its value on separate lines, as etcdctl does. */
   static void lines(KeyValue found, PrintStream out) {
     line(found.key(), out);
     line(found.value(), out);
@@ -31,7 +31,10 @@ final class KeyPrinter {
     }
   }
 
-  /** Returns the object for a key. A lease is hexadecimal text, since jq would round the number. */
+  /**
+   * Converts a key-value pair to JSON. The lease ID is a hexadecimal string, because jq would round
+   * a number.
+   */
   static JsonObject json(KeyValue found) {
     JsonObject object =
         SafeText.put(SafeText.put(new JsonObject(), "key", found.key()), "value", found.value());

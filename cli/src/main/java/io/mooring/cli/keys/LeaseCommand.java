@@ -19,7 +19,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code mooring lease}, with the arguments of etcdctl's. */
+/** The {@code mooring lease} commands, which take the same arguments as etcdctl's. */
 @CommandLine.Command(
     name = "lease",
     description = {
@@ -40,13 +40,16 @@ public final class LeaseCommand {
     return JsonObject.of("id", lease.toString(), "ttl_seconds", lease.ttl().toSeconds());
   }
 
-  /** A command about one lease. */
+  /** A command that acts on one lease. */
   abstract static class Action extends ClientCommand {
 
     @Parameters(paramLabel = "ID", description = "Lease ID, in hexadecimal")
     private String text = "";
 
-    /** Returns false, or fails with {@code NOT_FOUND}, if the lease does not exist. */
+    /**
+     * Runs the command. If the lease does not exist, it returns false or throws a {@link
+     * MooringException} with the reason {@code NOT_FOUND}.
+     */
     abstract boolean run(RemoteCluster cluster, Invocation invocation, long id);
 
     @Override
@@ -89,7 +92,8 @@ public final class LeaseCommand {
 
     @Override
     boolean run(RemoteCluster cluster, Invocation invocation, long id) {
-      // The client takes the revocation of an absent lease for a success, and so a mistyped id.
+      // The client treats revoking a nonexistent lease as a success, which would hide a mistyped
+      // ID.
       if (await(cluster.client().leases().get(id)).isEmpty()) {
         return false;
       }
@@ -173,7 +177,7 @@ public final class LeaseCommand {
       return true;
     }
 
-    /** Returns the milliseconds until the next renewal. */
+    /** Renews the lease, and returns the delay in milliseconds until the next renewal. */
     private long renew(RemoteCluster cluster, Invocation invocation, long id) {
       Lease lease = await(cluster.client().leases().renew(id));
       String text = "lease %s renewed with TTL(%ss)".formatted(lease, lease.ttl().toSeconds());

@@ -17,7 +17,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring lock}. */
+/** The {@code mooring lock} command. */
 @CommandLine.Command(
     name = "lock",
     exitCodeOnInvalidInput = UsageException.ETCDCTL_BAD_ARGUMENTS,
@@ -82,8 +82,9 @@ public final class LockCommand extends HoldCommand {
   /**
    * Starts the command.
    *
-   * @param revision the store revision once the lock was acquired. etcdctl passes this instead of
-   *     the token, and doing the same keeps the variable increasing when holders use both tools.
+   * @param revision the store revision after the lock was acquired. Like etcdctl, we pass this
+   *     rather than the token in {@code ETCD_LOCK_REV}, so the value keeps increasing when holders
+   *     use both tools.
    */
   private Process start(Hold hold, long revision) {
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();

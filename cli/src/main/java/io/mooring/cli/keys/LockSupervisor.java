@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  * Lets a process and its descendants run only while a lock is held.
  *
  * <p>If the lease cannot be renewed, they get SIGTERM two grace periods before the cluster could
- * expire it, and SIGKILL one grace period before. If the lock is already gone, they get SIGKILL
+ * expire it, and SIGKILL one grace period before. If the lock is already lost, they get SIGKILL
  * immediately. After a signal, the lock is held until every process that received it has exited,
  * because a shell exits without waiting for its children.
  */

@@ -30,10 +30,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
- * The command {@code mooring ls}. It reads keys in pages at one revision, and starts each page
- * after the last child, skipping the rest of that child's keys. The page size follows the number of
- * children in the previous page, so the cost depends on the children and not on the keys under
- * them.
+ * The {@code mooring ls} command. It reads keys in pages at one revision, and starts each page
+ * after the last child, skipping the rest of that child's keys. The page size adapts to the number
+ * of children in the previous page, so the cost depends on the number of children rather than on
+ * the keys under them.
  */
 @CommandLine.Command(
     name = "ls",
@@ -93,7 +93,7 @@ public final class LsCommand extends ClientCommand {
     return 0;
   }
 
-  /** Prints the children that have a key in the range, which is under a prefix of this length. */
+  /** Prints each child that has a key in the range. {@code depth} is the parent prefix's length. */
   private void list(BlockingClient client, KeyRange range, int depth, PrintStream out) {
     long limit = MIN_PAGE_KEYS;
     for (KeyRange rest; (rest = overlap(range, KeyRange.from(position))) != null; ) {

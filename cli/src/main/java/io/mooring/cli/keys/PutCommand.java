@@ -23,7 +23,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring put}. */
+/** The {@code mooring put} command. */
 @CommandLine.Command(
     name = "put",
     description = {
@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class PutCommand extends ClientCommand {
 
-  /** Far above what a server accepts by default. An endless input must not fill the heap. */
+  /** Keeps endless input from filling the heap. Servers accept far less by default. */
   private static final int MAX_INPUT_MIB = 64;
 
   @Parameters(index = "0", paramLabel = "KEY", description = "Key to write")
@@ -143,7 +143,7 @@ public final class PutCommand extends ClientCommand {
         : "it is not valid UTF-8";
   }
 
-  /** Each of these may be what the user wants, so the value is stored as it is. */
+  /** Warns about likely mistakes. Each may be intentional, so the value is stored unchanged. */
   private void warnOfSlips(String stored, Bytes content, Invocation invocation) {
     PrintStream err = invocation.err();
     if (value == null && content.size() == 0 && !invocation.host().readsTerminal()) {
@@ -168,7 +168,7 @@ public final class PutCommand extends ClientCommand {
     return text.endsWith("\n") && text.indexOf('\n') == text.length() - 1;
   }
 
-  /** For {@code put greeting=hello}. */
+  /** Prints a hint for the mistake {@code put greeting=hello}. */
   private void suggestTwoArguments(PrintStream err) {
     String[] parts = key.split("=", 2);
     if (parts.length == 2 && !parts[0].isEmpty()) {

@@ -27,7 +27,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
-/** The command {@code mooring txn}. It parses each request with the command of the same name. */
+/** The {@code mooring txn} command. It parses each request with the command of the same name. */
 @CommandLine.Command(
     name = "txn",
     exitCodeOnInvalidInput = UsageException.ETCDCTL_BAD_ARGUMENTS,
@@ -55,13 +55,13 @@ public final class TxnCommand extends ClientCommand {
   /** etcdctl's exit code for input that does not parse. */
   private static final int INVALID_INPUT = 3;
 
-  /** Far above what a server accepts by default. An endless input must not fill the heap. */
+  /** Keeps endless input from filling the heap. Servers accept far less by default. */
   private static final int MAX_INPUT_MIB = 16;
 
   private static final Map<String, Class<?>> REQUESTS =
       Map.of("get", GetCommand.class, "put", PutCommand.class, "del", DelCommand.class);
 
-  /** The options of those commands that apply to a single request. */
+  /** The options of {@code get}, {@code put} and {@code del} that are allowed in a transaction. */
   private static final Set<String> REQUEST_OPTIONS =
       Set.of(
           "--prefix",
@@ -108,7 +108,7 @@ public final class TxnCommand extends ClientCommand {
 
   private <T> List<T> section(String prompt, Function<TxnLine, T> parser, Invocation invocation) {
     if (interactive || invocation.host().readsTerminal()) {
-      // Only -i prompts on standard output, as etcdctl does, and never in the middle of JSON.
+      // Prompt on standard output only with -i, as etcdctl does, and never if the output is JSON.
       (interactive && !json() ? invocation.out() : invocation.err()).println(prompt);
     }
     List<T> items = new ArrayList<>();
@@ -126,7 +126,9 @@ public final class TxnCommand extends ClientCommand {
     return items;
   }
 
-  /** The input must not end early, so that a truncated transaction is never applied. */
+  /**
+   * Reads a line. Fails at the end of the input, so that a truncated transaction is never applied.
+   */
   private TxnLine readLine(InputStream in) throws IOException {
     lineNumber++;
     ByteArrayOutputStream line = new ByteArrayOutputStream();

@@ -28,7 +28,7 @@ final class TxnLine {
   private static final Pattern OPERATOR = Pattern.compile("\\s*\\)\\s*(!=|[=<>])\\s*");
   private static final Pattern END = Pattern.compile("\\z");
 
-  /** The escapes of a Go string literal, after the backslash. */
+  /** Matches an escape sequence in a Go string literal, without the backslash. */
   private static final Pattern ESCAPE =
       Pattern.compile(
           "[abfnrtv\\\\\"]|[0-3][0-7]{2}|x\\p{XDigit}{2}|u\\p{XDigit}{4}|U00\\p{XDigit}{6}");

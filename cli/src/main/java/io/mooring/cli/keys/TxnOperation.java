@@ -6,7 +6,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** One request in {@code mooring txn}, with the two ways to output its result. */
+/** One request in {@code mooring txn}, with functions that output its result as JSON or as text. */
 record TxnOperation<R>(Op<R> op, Function<R, JsonObject> toJson, Consumer<R> printer) {
 
   JsonObject json(TxnResult txn) {

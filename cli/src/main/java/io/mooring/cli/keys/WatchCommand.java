@@ -23,7 +23,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The command {@code mooring watch}. */
+/** The {@code mooring watch} command. */
 @CommandLine.Command(
     name = "watch",
     description = {
@@ -63,7 +63,7 @@ public final class WatchCommand extends ClientCommand {
     Printer printer =
         new Printer(invocation.out(), Values.number("max-events", maxEvents, 1, Long.MAX_VALUE));
     KeyRange range = keys.range();
-    // A wrong address is an error at once. The watch itself would wait for the cluster.
+    // This read fails fast on a wrong endpoint. The watch would wait for the cluster.
     BlockingClient client = cluster.client().blocking();
     if (client.execute(Get.of(KeyRange.key(range.start())).countOnly()).count() == 0) {
       keys.suggestPrefix(client, Get::of, invocation);
@@ -77,7 +77,7 @@ public final class WatchCommand extends ClientCommand {
     }
   }
 
-  /** Runs on a thread of the client, which holds the watch back while the output is slow. */
+  /** Prints events on a client thread. The client applies backpressure while the output is slow. */
   private final class Printer implements WatchListener {
 
     final CompletableFuture<Integer> exitCode = new CompletableFuture<>();

@@ -11,16 +11,18 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Checks that the classes of an engine fit this Java and this release of the storage SPI.
+ * Checks that an engine's classes are compatible with this JVM and this release of the storage SPI.
  *
- * <p>The JVM links a reference when it first runs, so an engine that was built for another SPI
- * could serve for days and then fail in a compaction. This class resolves all its references to the
- * SPI at once, and looks for methods of the SPI that it does not implement. The SPI needs no
- * version number for that, and an engine built for a later release loads if it uses nothing new.
+ * <p>The JVM links references lazily, so an engine built against a different SPI could serve for
+ * days and then fail during a compaction. This class resolves all of the engine's SPI references
+ * eagerly, and checks for unimplemented SPI methods. The SPI therefore needs no version number, and
+ * an engine built for a later release still loads if it uses nothing new.
  */
 final class LinkCheck {
 
-  /** A class does not fit. The message is a sentence about its jar, without the subject. */
+  /**
+   * Thrown for an incompatible class. The message continues a sentence whose subject is the jar.
+   */
   static final class Mismatch extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -49,16 +51,17 @@ final class LinkCheck {
   }
 
   /**
-   * Checks a class file, which it may overwrite.
+   * Checks a class file. May modify the array.
    *
-   * @throws Mismatch names the first difference
+   * @throws Mismatch for the first incompatibility found
    */
   void check(byte[] file) {
     ByteBuffer header = ByteBuffer.wrap(file);
     if (file.length < Long.BYTES || header.getInt(0) != MAGIC) {
       throw new Mismatch("is corrupt: it contains an invalid class file");
     }
-    // A library inside the jar may have classes for a newer Java that it never loads on this one.
+    // Skip classes that don't use the SPI. A bundled library may include classes for a newer Java
+    // version that it never loads on this one.
     if (!new String(file, StandardCharsets.ISO_8859_1).contains(SPI_PREFIX)) {
       return;
     }
@@ -68,10 +71,10 @@ final class LinkCheck {
           "was built for Java %s, but is running on Java %s"
               .formatted(release, Runtime.version().feature()));
     }
-    // ASM refuses releases that it does not know, though the parts read here are the same in all.
+    // ASM rejects unknown class file versions, but the parts read here are the same in all of them.
     header.putChar(MAJOR_VERSION_OFFSET, (char) Opcodes.V17);
     ClassReader reader = new ClassReader(file);
-    // A copy of the SPI inside the jar is hidden by that of the program.
+    // A copy of the SPI inside the jar is shadowed by Mooring's own.
     if (!reader.getClassName().startsWith(SPI_PREFIX)) {
       checkReferences(reader);
       checkImplementation(reader);
@@ -120,7 +123,7 @@ final class LinkCheck {
     }
   }
 
-  /** Whether a type declares or inherits a member with this name and descriptor. */
+  /** Returns whether a type declares or inherits a member with this name and descriptor. */
   private static boolean has(Class<?> type, String member) {
     return Stream.of(
                 Stream.of(type.getDeclaredFields())
@@ -148,7 +151,7 @@ final class LinkCheck {
     try {
       type = Class.forName(dotted(reader.getClassName()), false, plugins);
     } catch (ClassNotFoundException e) {
-      return; // not where a class loader looks, such as below META-INF
+      return; // not on a path that class loaders search, such as under META-INF
     }
     for (Method method : type.getMethods()) {
       if (Modifier.isAbstract(method.getModifiers())) {

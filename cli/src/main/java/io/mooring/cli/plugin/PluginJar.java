@@ -26,15 +26,18 @@ import java.util.zip.ZipException;
 import java.util.zip.ZipFile;
 
 /**
- * One jar, or one directory of classes, among the plug-ins. It may declare engines, or be a library
- * of one. {@link java.util.ServiceLoader} would pass over a damaged jar in silence, and names no
- * jar in its errors, so this class reads the declarations itself.
+ * A plug-in jar or class directory, which either declares engines or is a library that an engine
+ * uses. This class reads the service declarations itself, because {@link java.util.ServiceLoader}
+ * silently skips a corrupt jar and does not name the jar in its errors.
  */
 final class PluginJar {
 
   static final String SERVICES = "META-INF/services/" + EngineProvider.class.getName();
 
-  /** Names go into the file FORMAT, into lists with commas, and before the dot of an option. */
+  /**
+   * Valid engine names. They appear in the FORMAT file, in comma-separated lists, and before the
+   * dot in an option name.
+   */
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9_-]{0,63}");
 
   private final Path path;
@@ -44,7 +47,7 @@ final class PluginJar {
     this.path = path;
   }
 
-  /** Reads the declarations of a jar, and runs none of its code. */
+  /** Reads a jar's service declarations without running any of its code. */
   static PluginJar read(Path path) {
     PluginJar jar = new PluginJar(path);
     jar.forEachFile(
@@ -71,7 +74,7 @@ final class PluginJar {
     }
   }
 
-  /** Checks the classes of this jar and creates its providers; a library has none. */
+  /** Checks this jar's classes and instantiates its providers. A library has none. */
   List<EngineProvider> providers(ClassLoader loader) {
     if (!declaresEngines()) {
       return List.of();
@@ -114,7 +117,10 @@ final class PluginJar {
     }
   }
 
-  /** Calls what a start will call, so that a failure there has the name of the jar. */
+  /**
+   * Validates a provider by making the calls that startup will make, so that any error names the
+   * jar.
+   */
   private EngineProvider checked(EngineProvider provider) {
     String name = provider.name();
     if (name == null || !NAME.matcher(name).matches()) {
@@ -134,7 +140,10 @@ final class PluginJar {
     return provider;
   }
 
-  /** Reads the files with certain names, in the versions that this Java would load. */
+  /**
+   * Passes the contents of each matching file to an action. In a multi-release jar, reads the
+   * versions that this JVM would load.
+   */
   private void forEachFile(Predicate<String> wanted, Consumer<byte[]> action) {
     try {
       if (Files.isDirectory(path)) {

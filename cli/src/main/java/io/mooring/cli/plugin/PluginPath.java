@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds the plug-ins: the entries of {@code MOORING_CLASSPATH}, then the jars of the plug-in
+ * Finds the plug-ins: first the entries of {@code MOORING_CLASSPATH}, then the jars in the plug-in
  * directory. The working directory is never searched unless an entry names it.
  */
 final class PluginPath {
@@ -32,10 +32,10 @@ final class PluginPath {
   private PluginPath() {}
 
   /**
-   * Returns the real paths of jars and directories of classes, each once.
+   * Returns the real paths of the jars and class directories, without duplicates.
    *
-   * @param defaultDirectory the plug-in directory unless a variable names one; it need not exist
-   * @throws StartException names what is missing or cannot be read
+   * @param defaultDirectory the plug-in directory if the environment specifies none; need not exist
+   * @throws StartException if a path is missing or unreadable; the message names it
    */
   static List<Path> of(Map<String, String> environment, Path defaultDirectory) {
     PluginPath path = new PluginPath();
@@ -55,12 +55,15 @@ final class PluginPath {
     return new ArrayList<>(path.found);
   }
 
-  /** Returns {@code plugins} in the home of this program. */
+  /** Returns the {@code plugins} directory in Mooring's installation directory. */
   static Path defaultDirectory() {
     return directoryBeside(Path.of(Engines.origin(PluginPath.class)));
   }
 
-  /** The jar is in the home itself, in {@code lib} of a package, or in {@code cli/target}. */
+  /**
+   * Returns the plug-in directory for the main jar, which is either directly in the installation
+   * directory, in a package's {@code lib}, or in {@code cli/target}.
+   */
   static Path directoryBeside(Path jar) {
     Path home = jar.toAbsolutePath().resolve("..").normalize();
     String up = home.endsWith("lib") ? ".." : home.endsWith("cli/target") ? "../.." : "";
@@ -83,7 +86,7 @@ final class PluginPath {
     return FileOps.list(directory).stream().filter(PluginPath::isJar).sorted().toList();
   }
 
-  /** Hidden files are those of editors, of macOS, and of copies that are not complete. */
+  /** Excludes hidden files, which editors, macOS and incomplete copies leave behind. */
   private static boolean isJar(Path file) {
     String name = file.getFileName().toString().toLowerCase(Locale.ROOT);
     return name.endsWith(".jar") && !name.startsWith(".");

@@ -11,13 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The engines in the jars of {@link PluginPath}.
+ * Loads the engines from the jars that {@link PluginPath} finds.
  *
- * <p>The jars share one class loader, so an engine's libraries may lie beside it. Its parent is the
- * loader of the program, whose class path thus stays the one that its class archive was made for.
+ * <p>The jars share one class loader, so an engine's libraries can be installed alongside it. That
+ * loader is a child of the application class loader, so the class path still matches the class
+ * archive.
  *
- * <p>A jar that cannot be used ends the command, even if another engine is chosen: whoever has
- * installed it learns of that now, and not at the restart that needs it.
+ * <p>An unusable jar fails the command even if a different engine is selected. The operator then
+ * finds out immediately, rather than at the restart that needs the jar.
  */
 public final class Plugins {
 
@@ -28,7 +29,7 @@ public final class Plugins {
   /**
    * Returns all engines. The first call loads the plug-ins and adds them to {@link Engines#find}.
    *
-   * @throws StartException with one line that names the jar which cannot be used
+   * @throws StartException if a jar is unusable; the one-line message names it
    */
   public static synchronized Engines engines() {
     if (engines == null) {
@@ -37,7 +38,9 @@ public final class Plugins {
     return engines;
   }
 
-  /** Returns the providers in some jars and directories of classes. Their loader stays open. */
+  /**
+   * Returns the providers in the given jars and class directories. Their class loader stays open.
+   */
   static List<EngineProvider> load(List<Path> paths) {
     if (paths.isEmpty()) {
       return List.of();

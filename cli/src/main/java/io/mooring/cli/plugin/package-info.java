@@ -1,6 +1,6 @@
 /**
- * Loads storage engines from jars that are not part of the program, and refuses those that would
- * fail later. {@link io.mooring.cli.plugin.Plugins} is the place to start.
+ * Loads storage engines from external jars, and rejects those that would fail later. Start with
+ * {@link io.mooring.cli.plugin.Plugins}.
  *
  * <p>Internal: not a supported API.
  */

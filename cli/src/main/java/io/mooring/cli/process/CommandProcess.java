@@ -11,12 +11,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.logging.LogManager;
 
-/** A process that runs one command and nothing else. */
+/** The host for a command that has the whole process to itself. */
 public final class CommandProcess implements Invocation.Host {
 
   private final Supplier<Optional<String>> defaultEndpoints;
 
-  /** Creates the host, which asks for the default endpoints only if a command needs them. */
+  /** Creates a host. {@code defaultEndpoints} is called only if a command needs it. */
   public CommandProcess(Supplier<Optional<String>> defaultEndpoints) {
     this.defaultEndpoints = defaultEndpoints;
   }
@@ -36,7 +36,7 @@ public final class CommandProcess implements Invocation.Host {
     Signals.onTermination(handler);
   }
 
-  /** Keeps the libraries away from Log4j, whose start takes as long as all the rest of a get. */
+  /** Keeps libraries from initializing Log4j, which would double the run time of a {@code get}. */
   @Override
   public void silenceLog() {
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
@@ -58,7 +58,7 @@ public final class CommandProcess implements Invocation.Host {
   }
 
   @Override
-  @SuppressWarnings("SystemConsoleNull") // where it is never null, readsTerminal decides
+  @SuppressWarnings("SystemConsoleNull") // on JDKs where it is never null, readsTerminal decides
   public Optional<String> askPassword(String prompt) {
     Console console = System.console();
     if (console == null || !readsTerminal()) {

@@ -14,30 +14,32 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Keeps the heap of a member close to its live data. The parallel collector of Java 25 does not
- * collect its old generation while it can still enlarge it. Written rows get there, so writes alone
- * would fill a quarter of the machine with garbage.
+ * Keeps a member's heap size close to the size of its live data. Java 25's parallel collector does
+ * not collect the old generation while it can still expand it. Written rows are promoted there, so
+ * writes alone would fill a quarter of the machine's memory with garbage.
  *
- * <p>A collection stops the member, for a time that follows the live data. So a {@link Budget}
- * bounds the collections, and a heap with more live data is left to the JVM.
+ * <p>A full collection pauses the member for a time that grows with the live data. A {@link Budget}
+ * therefore limits these collections, and a heap with more live data than it allows is left to the
+ * JVM.
  */
 final class HeapGrowth {
 
-  /** What the collections may cost. */
+  /** Limits on the cost of explicit collections. */
   enum Budget {
-    /** A collection is much shorter than an election timeout. */
+    /** Keeps each pause much shorter than an election timeout. */
     USUAL(96, 384, 200),
     /**
-     * For the engine memory when no -Xmx is set. Its values are large, and so are quick to collect.
+     * For the {@code memory} engine when -Xmx is not set. Its values are large objects, which are
+     * fast to collect.
      */
     STORE_ON_HEAP(768, 1_536, 15);
 
     private final long maxLiveBytes;
 
-    /** A larger old generation is never collected here: all of it might be live. */
+    /** A larger old generation is never collected explicitly, because all of it might be live. */
     private final long maxUsedBytes;
 
-    /** The collections take at most 1/timePart of the time. */
+    /** Collections may use at most 1/timePart of the elapsed time. */
     private final int timePart;
 
     Budget(long maxLiveMib, long maxUsedMib, int timePart) {
@@ -47,13 +49,21 @@ final class HeapGrowth {
     }
   }
 
-  /** The least garbage that is worth a collection. It must also be half of the live data. */
+  /**
+   * The minimum growth that justifies a collection. It must also be at least half of the live data.
+   */
   private static final long GROWTH_BYTES = 64 << 20;
 
-  /** Near the default election timeout. Such pauses are rare with any budget. */
+  /**
+   * Close to the default election timeout. After such a pause, the next collection is delayed
+   * according to {@link Budget#USUAL}, so long pauses are rare with any budget.
+   */
   private static final long LONG_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(750);
 
-  /** A large delete keeps a row for each key alive, until the store has merged them all. */
+  /**
+   * How long to defer collections after a large delete, which keeps one row per key reachable until
+   * the store has merged them all.
+   */
   private static final long AFTER_DELETE_NS = TimeUnit.MINUTES.toNanos(1);
 
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
@@ -69,9 +79,9 @@ final class HeapGrowth {
   private long notBeforeNs;
 
   /**
-   * Creates the limit for one heap.
+   * Creates a limiter for one heap.
    *
-   * @param usedBytes of the old generation, garbage included
+   * @param usedBytes the old generation's usage, including garbage
    * @param deleting whether a large delete is running
    * @param collect runs a full collection
    */
@@ -89,10 +99,11 @@ final class HeapGrowth {
     this.notBeforeNs = clockNs.getAsLong();
   }
 
-  /** Watches the heap of this process until its end, if its collector needs that. */
+  /** Monitors this process's heap until it exits, if the garbage collector requires it. */
   static void limit(boolean storeOnHeap, BooleanSupplier deleting, FatalHandler fatal) {
     if (Runtime.version().feature() >= FIRST_JAVA_RELEASE) {
-      // The thread also looks for the pool: loading the management classes would delay a start.
+      // Find the memory pool on that thread too, because loading the management classes would delay
+      // startup.
       Loop loop = new ThreadLoop("heap-growth", fatal);
       loop.execute(() -> watch(loop, storeOnHeap, deleting));
     }
@@ -105,7 +116,8 @@ final class HeapGrowth {
         if (storeOnHeap
             && isUnset("MaxHeapSize", "MaxRAMPercentage", "MinHeapFreeRatio", "MaxHeapFreeRatio")) {
           budget = Budget.STORE_ON_HEAP;
-          // Any value but 100 also keeps the young generation below half of the old one.
+          // Any value other than 100 also keeps the young generation below half the size of the old
+          // one.
           options().setVMOption("MaxHeapFreeRatio", "50");
         }
         HeapGrowth growth =
@@ -126,10 +138,10 @@ final class HeapGrowth {
     return ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
   }
 
-  /** Collects the heap if that is due. */
+  /** Runs a full collection if one is due. */
   void check() {
     long used = usedBytes.getAsLong();
-    liveBytes = Math.min(liveBytes, used); // the JVM may have collected by itself
+    liveBytes = Math.min(liveBytes, used); // the JVM may have run a collection of its own
     long beganNs = clockNs.getAsLong();
     if (deleting.getAsBoolean() && notBeforeNs - beganNs < AFTER_DELETE_NS) {
       notBeforeNs = beganNs + AFTER_DELETE_NS;

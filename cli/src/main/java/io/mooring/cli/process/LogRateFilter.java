@@ -14,17 +14,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the growth of the log. A client that causes a stack trace of 5 KB with every call adds
- * megabytes a day with this filter, instead of gigabytes an hour.
+ * Rate-limits the server log. A client that triggers a 5 KB stack trace on every call adds
+ * megabytes per day with this filter, instead of gigabytes per hour.
  *
- * <p>The filter counts lines by origin: logger, level, and message text without its arguments. An
- * origin may write {@value #LINES} lines in a window of one minute. Further lines are dropped, and
- * the next window begins with a line that says how many. While an origin exceeds its limit, each
- * window is twice as long as the one before, up to an hour; after a window within the limit the
- * length is a minute again.
+ * <p>Lines are counted per origin: the logger, level and message template. An origin may log
+ * {@value #LINES} lines per one-minute window. Additional lines are dropped, and their number is
+ * logged at the start of the next window. While an origin exceeds its limit, the window length
+ * doubles each time, up to an hour. It returns to one minute after a window that stays within the
+ * limit.
  *
- * <p>The lines of a start are not counted, nor those about the process itself, such as why it
- * exits. Any thread may log.
+ * <p>Startup lines are exempt, as are lines about the process itself, such as why it exits.
+ * Thread-safe.
  */
 final class LogRateFilter extends AbstractFilter {
 
@@ -34,12 +34,15 @@ final class LogRateFilter extends AbstractFilter {
   static final long WINDOW_NS = TimeUnit.MINUTES.toNanos(1);
   static final long MAX_WINDOW_NS = TimeUnit.HOURS.toNanos(1);
 
-  /** A start lasts until there is a quorum, and strangers can cause lines meanwhile. */
+  /**
+   * Caps the startup exemption. Startup lasts until there is a quorum, and untrusted connections
+   * can trigger log lines in the meantime.
+   */
   static final int MAX_START_LINES = 10_000;
 
   /**
-   * Libraries may put data of clients into the message text. When there are more origins than this,
-   * all further texts of a logger are one origin.
+   * Libraries may put client data in the message template. Beyond this many origins, all new
+   * templates from a logger count as one origin.
    */
   private static final int MAX_ORIGINS = 1_000;
 
@@ -50,7 +53,7 @@ final class LogRateFilter extends AbstractFilter {
   private final LongSupplier clock;
 
   /**
-   * Creates a filter without history.
+   * Creates a filter.
    *
    * @param clock a monotonic clock in nanoseconds
    */
@@ -59,13 +62,13 @@ final class LogRateFilter extends AbstractFilter {
     this.clock = clock;
   }
 
-  /** Reports that the start is over: from here on lines are counted. */
+  /** Marks the end of startup, which enables rate limiting. */
   void started() {
     startLinesLeft.set(0);
   }
 
   @Override
-  @SuppressWarnings("deprecation") // only the format tells the origin of a line
+  @SuppressWarnings("deprecation") // only the message template identifies a line's origin
   public Result filter(LogEvent event) {
     String logger = event.getLoggerName();
     if (LogRateFilter.class.getName().equals(logger)
@@ -89,12 +92,12 @@ final class LogRateFilter extends AbstractFilter {
   }
 
   /**
-   * The lines of one origin.
+   * The current rate limit window of one origin.
    *
-   * @param beganNs start of the window
-   * @param lengthNs length of the window
-   * @param lines lines in the window, dropped ones included; 1 or more
-   * @param droppedBefore lines that were dropped in the previous window
+   * @param beganNs the start of the window
+   * @param lengthNs the length of the window
+   * @param lines the number of lines in the window, including dropped ones; at least 1
+   * @param droppedBefore the number of lines dropped in the previous window
    */
   private record Window(long beganNs, long lengthNs, long lines, long droppedBefore) {
 
@@ -102,7 +105,7 @@ final class LogRateFilter extends AbstractFilter {
       return new Window(nowNs, WINDOW_NS, 1, 0);
     }
 
-    /** Returns the window after one more line. */
+    /** Counts one more line, and returns the updated window or a new one. */
     Window line(long nowNs) {
       if (nowNs - beganNs < lengthNs) {
         return new Window(beganNs, lengthNs, lines + 1, droppedBefore);

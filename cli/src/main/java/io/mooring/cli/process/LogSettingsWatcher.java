@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes up a changed {@code log-level} of the configuration file while the member runs, so that an
- * operator can look at a fault without a restart, which would end it. Other settings of the file
- * wait for the next start. One thread looks at the file every few seconds.
+ * Reloads {@code log-level} from the configuration file at run time, so that an operator can
+ * investigate a problem without a restart that would clear it. Other settings in the file take
+ * effect at the next startup. A dedicated thread polls the file every few seconds.
  */
 public final class LogSettingsWatcher {
 
@@ -32,11 +32,11 @@ public final class LogSettingsWatcher {
   private @Nullable FileTime seen;
 
   /**
-   * Prepares a watcher, which does nothing before {@link #start} or {@link #check}.
+   * Creates a watcher, which is idle until {@link #start} or {@link #check} is called.
    *
-   * @param current the settings in force
-   * @param settings reads all settings again; throws {@link ConfigException} if one is wrong
-   * @param change puts new settings in force
+   * @param current the settings currently in effect
+   * @param settings rereads all settings; throws {@link ConfigException} if one is invalid
+   * @param change applies new settings
    */
   public LogSettingsWatcher(
       Path file, Logs current, Supplier<Logs> settings, Consumer<Logs> change) {
@@ -47,7 +47,7 @@ public final class LogSettingsWatcher {
     this.seen = modified();
   }
 
-  /** Looks at the file until the process ends. */
+  /** Starts polling the file until the process exits. */
   public void start() {
     var unused =
         Executors.newSingleThreadScheduledExecutor(task -> Threads.daemon("log-settings", task))
@@ -55,7 +55,7 @@ public final class LogSettingsWatcher {
                 this::check, INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** Looks at the file once. */
+  /** Checks the file once for changes. */
   void check() {
     FileTime now = modified();
     if (now == null || now.equals(seen)) {
@@ -74,7 +74,10 @@ public final class LogSettingsWatcher {
     }
   }
 
-  /** Returns null while the file is absent, for example because an editor is replacing it. */
+  /**
+   * Returns the modification time, or null if the file is missing, for example while an editor
+   * replaces it.
+   */
   private @Nullable FileTime modified() {
     try {
       return Files.getLastModifiedTime(file);

@@ -46,20 +46,23 @@ import org.apache.logging.log4j.layout.template.json.JsonTemplateLayout;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configures Log4j for the program. An application that embeds a member configures its own log
- * backend, and does not use this class.
+ * Configures Log4j for the standalone program. An application that embeds a member configures its
+ * own logging backend and does not use this class.
  */
 public final class Logging {
 
   /**
-   * The message on one line. Clients choose parts of it, such as host names, so control characters
-   * are escaped as in JSON, and characters that would reorder the text are left out. Otherwise they
-   * could forge lines, or change what a terminal shows.
+   * The pattern for a single-line message. Clients control parts of it, such as host names, so
+   * control characters are escaped as in JSON and bidirectional formatting characters are removed.
+   * Otherwise a client could forge log lines or change what a terminal shows.
    */
   private static final String MESSAGE =
       "%replace{%encode{%msg}{JSON}}" + "{\\\\([\"\\\\/])|[\\u2028-\\u202e\\u2066-\\u2069]}{$1}";
 
-  /** The stack trace, in which only frames and causes begin a line, and no text of a message. */
+  /**
+   * The pattern for a stack trace. Only frames and causes may start a line, never text from an
+   * exception message.
+   */
   private static final String TRACE =
       "%replace{%throwable}"
           + "{\\R(?!\\t*(at |\\.\\.\\. |Caused by: |Suppressed: )|\\z)|[\\p{Cc}&&[^\\n\\t]]}{ }";
@@ -67,19 +70,21 @@ public final class Logging {
   private static final String PATTERN =
       "%d{yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'}{UTC} %-5level %logger{1} " + MESSAGE + "\n" + TRACE;
 
-  /** The levels of libraries, unless the log is at DEBUG. */
+  /** Log levels for noisy libraries. They don't apply at DEBUG. */
   private static final Map<String, Level> QUIET =
       Map.of(
-          // The warnings of Netty are for developers, not for operators.
+          // Netty's warnings are meant for developers, not operators.
           "io.netty",
           Level.ERROR,
-          // Logs an error for each connection that is not HTTP, so any client could fill the log.
+          // Logs an error for every non-HTTP connection, so any client could flood the log.
           VertxLoggers.CONNECTIONS,
           Level.OFF,
-          // Warns without a cause of a connection that closes at once; its caller names the cause.
+          // Warns without a cause when a connection closes immediately. The caller reports the
+          // cause.
           VertxLoggers.CLIENT_CONNECTIONS,
           Level.ERROR,
-          // Logs an error when a connection ends after its event loop, which any stop can cause.
+          // Logs an error if a connection outlives its event loop, which can happen in any
+          // shutdown.
           "io.netty.util.concurrent.DefaultPromise.rejectedExecution",
           Level.OFF);
 
@@ -98,7 +103,7 @@ public final class Logging {
   /**
    * Installs the configuration.
    *
-   * @throws StartException when a file of the log cannot be written
+   * @throws StartException if a log file cannot be written
    */
   public static LoggerContext install(Logs logs) {
     logs.outputs().forEach(Logging::checkWritable);
@@ -106,19 +111,22 @@ public final class Logging {
     try {
       configuration = configuration(logs, CurrentProcess::isTerminal);
     } catch (IllegalStateException e) {
-      // Log4j has printed the reason. This happens with a special file, such as a socket.
+      // Log4j has already printed the reason. This happens with special files, such as sockets.
       throw new StartException("cannot write the log to " + logs.outputs() + " (--log-outputs)");
     }
     LoggerContext context = Configurator.initialize(configuration);
     if (context.getConfiguration() != configuration) {
-      // An earlier logger, such as that of a plug-in, has made Log4j configure itself.
+      // A logger created earlier, such as by a plug-in, has triggered Log4j's default
+      // configuration.
       context.setConfiguration(configuration);
     }
     setLevel(context, logs.level());
     return context;
   }
 
-  /** Log4j itself would report a file that it cannot open with several stack traces. */
+  /**
+   * Checks a log file in advance, because Log4j prints several stack traces if it cannot open one.
+   */
   private static void checkWritable(String output) {
     if (console(output) != null) {
       return;
@@ -129,7 +137,7 @@ public final class Logging {
       if (directory != null && !Files.isDirectory(directory)) {
         Files.createDirectories(directory);
       }
-      // Special files are not opened here: the reader of a pipe would take the close for the end.
+      // Don't open special files: closing a pipe would signal end-of-file to its reader.
       if (!Files.exists(file) || Files.isRegularFile(file) || Files.isDirectory(file)) {
         Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
       }
@@ -146,14 +154,14 @@ public final class Logging {
     started(context);
   }
 
-  /** Reports that the start is over, whose lines are all written. */
+  /** Marks the end of startup. Log lines are rate-limited from now on. */
   static void started(LoggerContext context) {
     if (context.getConfiguration().getRootLogger().getFilter() instanceof LogRateFilter filter) {
       filter.started();
     }
   }
 
-  /** Sets the level. At DEBUG all lines are written; otherwise their rate is limited. */
+  /** Sets the log level. Rate limiting applies at every level except DEBUG. */
   static void setLevel(LoggerContext context, String name) {
     Level level = Level.valueOf(name);
     boolean debug = level.equals(Level.DEBUG);
@@ -172,9 +180,9 @@ public final class Logging {
   }
 
   /**
-   * Returns the configuration with level, format and outputs.
+   * Builds the configuration for the given level, format and outputs.
    *
-   * @param isTerminal takes the descriptor of the standard output or error
+   * @param isTerminal tests the file descriptor of standard output or standard error
    */
   static Configuration configuration(Logs logs, IntPredicate isTerminal) {
     FixedConfiguration config = new FixedConfiguration(Level.valueOf(logs.level()));
@@ -191,7 +199,7 @@ public final class Logging {
     return config;
   }
 
-  /** Returns the stream that an output names; null for a file. */
+  /** Returns the standard stream that an output refers to, or null if it is a file. */
   private static ConsoleAppender.@Nullable Target console(String output) {
     return switch (output) {
       case "stderr" -> ConsoleAppender.Target.SYSTEM_ERR;
@@ -236,7 +244,10 @@ public final class Logging {
         .build();
   }
 
-  /** Names old files as etcd does: {@code etcd-2026-01-31T10-20-30.000.log} for etcd.log. */
+  /**
+   * Builds a rotating appender that names old files as etcd does: etcd.log becomes {@code
+   * etcd-2026-01-31T10-20-30.000.log}.
+   */
   private static RollingFileAppender.Builder<?> rotating(
       Configuration config, Path file, LogRotation rotation) {
     String fileName = file.getFileName().toString();
@@ -257,7 +268,7 @@ public final class Logging {
                 .build());
   }
 
-  /** Returns the action that deletes old files; none if all are kept. */
+  /** Returns the action that deletes old log files, or an empty array if all are kept. */
   private static Action[] deletion(
       Configuration config, Path directory, String stem, LogRotation rotation) {
     List<PathCondition> reasons = new ArrayList<>();
@@ -304,21 +315,21 @@ public final class Logging {
   }
 
   /**
-   * A configuration whose parts are made by this class. Log4j's own builder would make them by
-   * reflection, which slows every start.
+   * A configuration that is assembled directly. Log4j's own builder uses reflection, which would
+   * slow down startup.
    */
   private static final class FixedConfiguration extends AbstractConfiguration {
 
     FixedConfiguration(Level level) {
       super(null, ConfigurationSource.NULL_SOURCE);
       getRootLogger().setLevel(level);
-      // No line has the host's name. Log4j would look it up, and a start would wait for DNS.
+      // The host name is never logged. Setting it avoids a DNS lookup by Log4j during startup.
       getProperties().put("hostName", "unused");
     }
 
     @Override
     protected void doConfigure() {
-      // There is no document to read.
+      // There is no configuration file to read.
     }
   }
 }

@@ -1,6 +1,7 @@
 /**
- * A member as a process of its own: its log, signals, exit code, native libraries and the JVM's
- * training. A member inside another program has none of these. Internal: not a supported API.
+ * Process-level setup for a standalone member: logging, signals, exit codes, native libraries and
+ * JVM training. An embedded member uses none of this. Start with {@link
+ * io.mooring.cli.process.MemberProcess}. Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.cli.process;
