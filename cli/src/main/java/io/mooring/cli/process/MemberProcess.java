@@ -26,19 +26,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member as a process of its own, with banner, log and exit code. After a signal the member stops
- * cleanly, and the exit code is 0. After a failure that it cannot survive, also one during a stop,
- * the reason is logged once, and the exit code is 2.
+ * Runs a member as a standalone process, and manages its banner, logging and exit code. On a
+ * signal, the member shuts down cleanly and exits with 0. On a fatal error, even during shutdown,
+ * it logs the reason once and exits with 2.
  */
 public final class MemberProcess {
 
-  /** Name of the logger for the process itself: its settings, its readiness and its exit. */
+  /** The logger name for process-level messages: settings, readiness and exit. */
   static final String LOGGER = "mooring";
 
-  /** System property that the launcher sets when a person reads what the program prints. */
+  /** The system property that the launcher sets if standard error is a terminal. */
   private static final String TERMINAL = "mooring.terminal";
 
-  /** System property that the launcher sets when a {@link RequestWarmUp} pays. */
+  /** The system property that the launcher sets if a {@link RequestWarmUp} is worthwhile. */
   private static final String WARM_UP = "mooring.warmUp";
 
   private final PrintStream terminal;
@@ -57,10 +57,10 @@ public final class MemberProcess {
   }
 
   /**
-   * Starts the member and returns when it serves; it runs until the process ends.
+   * Starts the member and returns once it is serving clients. It runs until the process exits.
    *
-   * @param notes lines for the log, once the settings and the data directory are usable
-   * @throws StartException when the member cannot start
+   * @param notes messages to log once the settings and the data directory have been validated
+   * @throws StartException if the member cannot start
    */
   public static void run(NodeConfig config, List<String> notes, PrintStream terminal) {
     CompletableFuture<MemberProcess> logging = new CompletableFuture<>();
@@ -85,12 +85,12 @@ public final class MemberProcess {
     } catch (RuntimeException e) {
       if (stopping.get()) {
         log.info("{}", e.getMessage());
-        return; // the hook ends the process
+        return; // the shutdown hook is running, so the process is about to exit
       }
       if (!(e instanceof StartException)) {
         fatal("start", e);
       }
-      logContext.close(); // writes what is queued
+      logContext.close(); // flushes queued log messages
 
       throw e;
     } finally {
@@ -110,7 +110,8 @@ public final class MemberProcess {
   }
 
   /**
-   * A member that restarts warms up only while others serve its clients, and its store leaves heap.
+   * Returns the hooks that run the warm-up. A restarting member warms up only while other members
+   * can serve its clients and its store leaves enough free heap.
    */
   private Hooks hooks(NodeConfig config) {
     if (!Boolean.getBoolean(WARM_UP)) {
@@ -136,8 +137,8 @@ public final class MemberProcess {
   }
 
   /**
-   * Prints the banner, after all checks: a refused start prints only the line with the error. In a
-   * file or a pipe the banner is a line of the log, for the programs that read it.
+   * Prints the banner. This runs after all checks, so a rejected startup prints only the error. If
+   * the output is a file or pipe, the banner becomes a single log line, so that tools can parse it.
    */
   private void announce(NodeConfig config, List<String> notes) {
     String program = "Mooring %s (etcd API %s)".formatted(Version.MOORING, Version.ETCD);
@@ -153,7 +154,7 @@ public final class MemberProcess {
     for (String note : notes) {
       log.info("{}", note);
     }
-    // One of them may be about the very variable that has set the level.
+    // Show warnings at any log level, since one may concern the variable that set the level.
     for (String warning : config.warnings()) {
       if (log.isWarnEnabled()) {
         log.warn("{}", warning);
@@ -163,7 +164,7 @@ public final class MemberProcess {
     }
   }
 
-  /** Stops the member. Runs as shutdown hook, after a signal or a removal from the cluster. */
+  /** Stops the member. Runs as a shutdown hook, after a signal or removal from the cluster. */
   private void stop(Runnable abort) {
     if (!stopping.compareAndSet(false, true)) {
       return;
@@ -186,7 +187,7 @@ public final class MemberProcess {
     logContext.close();
   }
 
-  /** Waits until the start has succeeded, or has failed and closed everything. */
+  /** Waits until startup has either succeeded, or failed and released its resources. */
   private void awaitStart() {
     try {
       started.await();
@@ -195,15 +196,15 @@ public final class MemberProcess {
     }
   }
 
-  /** Ends the process with exit code 0; the shutdown hook closes the node. */
+  /** Exits with 0. The shutdown hook closes the member. */
   private void removed() {
     log.warn("the member has been permanently removed from the cluster");
     new Thread(() -> System.exit(0), "removed").start();
   }
 
   /**
-   * Ends the process after a defect, a failure of the storage, or corruption. This also happens
-   * during a stop, which would otherwise wait for the failed component for ever.
+   * Halts the process after a bug, a storage failure or corruption. This also applies during
+   * shutdown, which would otherwise wait forever for the failed component.
    */
   private void fatal(String where, Throwable cause) {
     if (failed.compareAndSet(false, true)) {
@@ -222,7 +223,7 @@ public final class MemberProcess {
     }
   }
 
-  /** What the user should recognise in a start, in the order of the lines. */
+  /** Returns the banner's entries in display order. */
   private static Map<String, String> facts(NodeConfig config) {
     Map<String, String> facts = new LinkedHashMap<>();
     facts.put("member", config.name());

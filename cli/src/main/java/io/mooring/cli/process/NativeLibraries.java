@@ -9,19 +9,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory into which LMDB, its Java binding and Netty unpack their native libraries. Without
- * it they would use random names in the temporary directory, and every process that is killed would
- * leave 360 KB there. A loaded library does not need its file, so the directory is deleted as soon
- * as the start has ended.
+ * The directory into which LMDB, its Java binding and Netty extract their native libraries. By
+ * default they use random names in the temporary directory, where every killed process would leave
+ * 360 KB behind. A loaded library no longer needs its file, so this directory is deleted as soon as
+ * startup finishes.
  *
- * <p>Hardened hosts mount the temporary directory noexec, and containers often have it read-only.
- * The libraries then go beside the data, under a hidden name.
+ * <p>Hardened hosts mount the temporary directory noexec, and containers often make it read-only.
+ * The libraries are then extracted to a hidden directory alongside the data.
  */
 public final class NativeLibraries implements AutoCloseable {
 
   private static final String PREFIX = "mooring-native-";
 
-  /** The system properties that name the directory. A value set by the user is kept. */
+  /** The system properties that select the directory. Values set by the user are kept. */
   private static final List<String> PROPERTIES =
       List.of(
           "lmdbjava.extract.dir",
@@ -36,21 +36,21 @@ public final class NativeLibraries implements AutoCloseable {
   }
 
   /**
-   * Creates the directory. To be called before any class of these libraries is loaded.
+   * Creates the directory. Must be called before any class from these libraries is loaded.
    *
-   * @param data where the program keeps its files; it need not exist yet
+   * @param data the data directory, which need not exist yet
    */
   public static NativeLibraries unpackPrivately(Path data) {
     TemporaryDirectory directory = executableDirectory(data);
     NativeLibraries libraries = new NativeLibraries(directory);
-    // Without one the member runs on the JDK's sockets, and an engine that needs one says so.
+    // Without a directory, the member uses JDK sockets, and a native engine reports an error.
     if (directory != null) {
       for (String property : PROPERTIES) {
         if (System.getProperty(property) == null) {
           System.setProperty(property, directory.path().toString());
         }
       }
-      // A signal may end the program before its start has ended, or in a command that goes on.
+      // A signal may arrive before startup has finished, or during a long-running command.
       Runtime.getRuntime().addShutdownHook(new Thread(libraries::close, "native-libraries"));
     }
     return libraries;
@@ -85,7 +85,10 @@ public final class NativeLibraries implements AutoCloseable {
     return parents;
   }
 
-  /** Returns a new directory from which code can be loaded; null if the parent allows none. */
+  /**
+   * Creates a directory from which libraries can be loaded. Returns null if that is impossible
+   * under this parent.
+   */
   private static @Nullable TemporaryDirectory tryIn(Path parent, String prefix) {
     try {
       TemporaryDirectory directory = TemporaryDirectory.create(parent, prefix);
@@ -99,7 +102,7 @@ public final class NativeLibraries implements AutoCloseable {
     }
   }
 
-  /** Deletes the directory. A second call has no effect. */
+  /** Deletes the directory. Idempotent. */
   @Override
   public void close() {
     try {
@@ -107,7 +110,7 @@ public final class NativeLibraries implements AutoCloseable {
         directory.close();
       }
     } catch (IOException e) {
-      // The next start deletes the directory.
+      // The next startup deletes the directory.
     }
   }
 }

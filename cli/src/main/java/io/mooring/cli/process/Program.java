@@ -15,20 +15,20 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** What the running program knows about itself. */
+/** Information about the running program: its version, engines and JVM command line. */
 public final class Program {
 
-  /** By its name, since that class is in a higher layer. */
+  /** Referenced by name, because the class is in a higher layer. */
   private static final String MAIN_CLASS = "io.mooring.server.Main";
 
   private Program() {}
 
-  /** Finds the storage engines, those of plug-ins too, and returns their names. */
+  /** Returns the names of all storage engines, including plug-ins. */
   public static Set<String> engineNames() {
     return Plugins.engines().names();
   }
 
-  /** Returns the command that starts this program again, with the same JVM and options. */
+  /** Returns the command that launches this program with the same JVM and JVM options. */
   public static List<String> javaCommand() {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -57,7 +57,10 @@ public final class Program {
             System.getProperty("os.arch"));
   }
 
-  /** The commit of the build, followed by {@code -dirty} if the sources differed from it. */
+  /**
+   * Returns the Git commit of this build, with the suffix {@code -dirty} if there were uncommitted
+   * changes.
+   */
   public static String commit() {
     try (InputStream in = Program.class.getResourceAsStream("commit")) {
       String commit = in == null ? "" : new String(in.readAllBytes(), UTF_8).strip();

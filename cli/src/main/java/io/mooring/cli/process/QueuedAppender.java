@@ -19,22 +19,23 @@ import org.apache.logging.log4j.message.SimpleMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes to one output of the log on a thread of its own, so that a full pipe or a hung disk stops
- * no event loop (J1). Lines that do not fit the queue are dropped, and a later line says how many.
- * Log4j's own {@code AsyncAppender} would report that on the standard error, which may be the very
- * output that hangs.
+ * Writes to one log output on a dedicated thread, so that a full pipe or a hung disk never blocks
+ * an event loop (J1). If the queue is full, lines are dropped and a later line reports how many.
+ * Log4j's {@code AsyncAppender} would report that on standard error, which may be the output that
+ * is blocked.
  *
- * <p>Only the thread that has created the appender waits for its lines. It starts the member, and
- * also prints to the terminal, where the order matters. Once the output has hung, it waits no more.
+ * <p>Only the thread that created the appender waits for its lines to be written. That thread
+ * starts the member and also prints directly to the terminal, where the order matters. It stops
+ * waiting once the output has hung.
  */
 final class QueuedAppender extends AbstractAppender {
 
   static final int CAPACITY_LINES = 4096;
 
-  /** For the lines about the process itself, such as why it exits. */
+  /** Extra queue capacity for process-level messages, such as the reason for an exit. */
   private static final int RESERVED_LINES = 16;
 
-  /** A process must be able to start and to exit while its output hangs. */
+  /** Limits each wait for the output, so that the process can start and exit even if it hangs. */
   private static final long WAIT_SECONDS = 5;
 
   private final Appender output;
@@ -68,7 +69,7 @@ final class QueuedAppender extends AbstractAppender {
       droppedLines.incrementAndGet();
       return;
     }
-    // Log4j reuses the event, and the arguments of its message may change or be large.
+    // Copy the event, because Log4j reuses it and its message arguments may be mutable or large.
     LogEvent line =
         new Log4jLogEvent.Builder(event)
             .setThreadName(event.getThreadName())
@@ -112,7 +113,7 @@ final class QueuedAppender extends AbstractAppender {
     }
   }
 
-  /** Writes what is queued, and closes the output. */
+  /** Flushes the queue and closes the output. */
   @Override
   public boolean stop(long timeout, TimeUnit unit) {
     writer.shutdown();

@@ -17,12 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a trained JVM compile the path of a request before the first client comes. The training
- * tells the JVM which methods will be busy, but it compiles them only once they are called. So a
- * temporary member in the same process takes some requests, and is thrown away.
+ * Makes a trained JVM compile the request path before the first client connects. Training tells the
+ * JVM which methods will be hot, but it compiles them only once they are called. The warm-up
+ * therefore sends requests to a temporary in-process member, which it then discards.
  *
- * <p>That member has its own directory, ports and metrics, and the log drops the lines of its
- * {@linkplain #THREADS threads}.
+ * <p>That member has its own directory, ports and metrics, and log lines from its {@linkplain
+ * #THREADS threads} are suppressed.
  */
 final class RequestWarmUp implements EmbeddedMember.Listener {
 
@@ -30,16 +30,19 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
 
   private static final String MEMBER = "temporary";
 
-  /** Begins the names of the temporary member's threads. */
+  /** The name prefix of the temporary member's threads. */
   static final String THREADS = "mooring-" + MEMBER + "-";
 
-  /** A slow machine serves its clients rather than finish the requests. */
+  /**
+   * The size of a warm-up. The time limit lets a slow machine start serving clients before it has
+   * finished the requests.
+   */
   enum Length {
     SHORT(1_500, 300, 3),
 
-    /** Enough calls for the optimizing compiler, at the launcher's thresholds. */
+    /** Enough calls to trigger the optimizing compiler at the thresholds that the launcher sets. */
     FULL(50_000, 1_000, 5),
-    /** A JVM without a training needs thousands of calls to find a method busy. */
+    /** An untrained JVM needs thousands of calls to identify a method as hot. */
     TRAINING(50_000, 6_000, 20);
 
     private final int requests;
@@ -55,16 +58,20 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
 
   private static final long MEMORY_BYTES = EmbeddedMember.MIN_MEMORY_BYTES;
 
-  /** A plug-in may keep its data outside its directory, so it is not opened twice. */
+  /**
+   * The disk engines that the warm-up may use. A plug-in may store data outside its directory, so
+   * it is never opened a second time.
+   */
   private static final Set<String> DISK_ENGINES = Set.of("lmdb", "rocksdb");
 
   private RequestWarmUp() {}
 
   /**
-   * Runs the warm-up, and blocks. A member serves as well without it, so it never fails.
+   * Runs the warm-up. Blocks, and never fails, because a member also works without it.
    *
-   * @param tls with it, the requests use TLS and a login, and programs come and go; or null
-   * @param hasTime the warm-up ends as soon as this is false
+   * @param tls the TLS provider, or null for plaintext. With TLS, the clients also authenticate,
+   *     and repeatedly connect and disconnect.
+   * @param hasTime the warm-up stops as soon as this returns false
    */
   static void run(
       String engine, @Nullable TlsProvider tls, Length length, BooleanSupplier hasTime) {
@@ -97,7 +104,10 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
     }
   }
 
-  /** The temporary member is in no ledger, so twice its budget must be free. */
+  /**
+   * Returns whether there is enough free heap for the temporary member. No memory ledger accounts
+   * for that member, so twice its budget must be free.
+   */
   static boolean fitsHeap() {
     Runtime jvm = Runtime.getRuntime();
     return jvm.maxMemory() - jvm.totalMemory() + jvm.freeMemory() > 2 * MEMORY_BYTES;
@@ -121,11 +131,11 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
 
   @Override
   public void failed(EmbeddedMember.Fault fault) {
-    // Its requests fail, which ends the warm-up.
+    // The requests then fail, which ends the warm-up.
   }
 
   @Override
   public void removed() {
-    // It has no cluster that could remove it.
+    // There are no other members that could remove this one.
   }
 }

@@ -5,17 +5,20 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures the time since the start of the JVM, for the line "ready to serve". The JVM starts
- * before its first class is loaded, so the kernel is asked for the age of the main thread; where
- * /proc is missing, the time counts from the loading of this class. The age of the process would be
- * wrong: it was the launcher script before, which may have trained the class archive.
+ * Measures the time since JVM startup, for the "ready to serve" message. The JVM starts before it
+ * loads any class, so this class gets the main thread's age from the kernel. Without /proc, it
+ * measures from when it was loaded. The process's age would be wrong, because the process begins as
+ * the launcher script, which may have spent time training the class archive.
  */
 public final class StartClock {
 
-  /** Unit of the times in /proc: hundredths of a second on every supported Linux. */
+  /** The unit of times in /proc, which is 1/100 s on every supported Linux. */
   private static final long TICK_MS = 10;
 
-  /** A JVM loads its first class far earlier; a longer time means that the two clocks differ. */
+  /**
+   * A JVM loads its first class much sooner than this, so a longer time means that the two clocks
+   * disagree.
+   */
   private static final long MAX_BEFORE_MS = 5_000;
 
   private static final int START_TIME_FIELD = 19;
@@ -25,10 +28,12 @@ public final class StartClock {
 
   private StartClock() {}
 
-  /** Starts the clock. Must be the first call of the main thread. */
+  /**
+   * Starts the clock by initializing this class. Call it on the main thread, as early as possible.
+   */
   public static void begin() {}
 
-  /** Milliseconds since the start. Any thread. */
+  /** Returns the milliseconds since JVM startup. May be called on any thread. */
   static long elapsedMs() {
     return BEFORE_MS + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - LOADED_NS);
   }
@@ -36,7 +41,7 @@ public final class StartClock {
   private static long beforeMs() {
     try {
       String stat = ProcFs.read("thread-self/stat");
-      // Skips the name of the thread, which is in parentheses and may contain spaces.
+      // Skip the thread name, which is in parentheses and may contain spaces.
       String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
       long startMs = Long.parseLong(fields[START_TIME_FIELD]) * TICK_MS;
       String uptime = ProcFs.read("uptime");

@@ -33,22 +33,25 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Shows the JVM what a member does, so that it can prepare later starts. The launcher runs this
- * once after each build and keeps what the JVM writes at the end:
+ * Runs a representative workload from which the JVM learns to start faster. The launcher runs it
+ * once after each build, and keeps the file that the JVM writes on exit:
  *
  * <ul>
- *   <li>Java 17 writes a class archive. Later starts map it instead of loading the classes one by
- *       one. For this a member on each engine, which gets a few requests, is enough.
- *   <li>Java 25 also writes which methods were busy, and how. Later starts compile these methods at
- *       once and well. For this three members with mutual TLS serve normal traffic and then full
- *       load, so that the code of leaders, followers, watches, leases and dialects is all there.
- *       Then the members start again, for the code that recovers a store. A warm-up adds client TLS
- *       and users.
+ *   <li>Java 17 writes a class archive, which later JVMs map instead of loading classes
+ *       individually. It is enough to send a few requests to one member per engine.
+ *   <li>Java 25 also writes profiles of the hot methods, so later JVMs compile them immediately and
+ *       optimize them well. Three members with mutual TLS serve normal traffic and then full load,
+ *       which covers leaders, followers, watches, leases and the compatibility APIs. The members
+ *       are then restarted to cover store recovery, and a warm-up covers client TLS and
+ *       authentication.
  * </ul>
  */
 public final class StartTraining {
 
-  /** The launcher holds a lock meanwhile. Long enough for a training at the lowest priority. */
+  /**
+   * Bounds the training, during which the launcher holds a lock. Long enough for a run at the
+   * lowest priority.
+   */
   private static final long LIMIT_MS = TimeUnit.MINUTES.toMillis(10);
 
   private static final int MEMBERS = 3;
@@ -58,10 +61,10 @@ public final class StartTraining {
   /**
    * Runs the training.
    *
-   * @param directory absent or empty; the caller deletes it afterwards
-   * @param loadSeconds how long the cluster works under load; 0 for no cluster
-   * @param commands runs the commands of a client against the member with this URL
-   * @param terminal as for {@link MemberProcess#run}
+   * @param directory a missing or empty directory, which the caller deletes afterward
+   * @param loadSeconds how long to run the cluster under load, or 0 to skip the cluster
+   * @param commands runs client commands against the member at the given URL
+   * @param terminal see {@link MemberProcess#run}
    */
   public static void run(
       Path directory, int loadSeconds, Consumer<String> commands, PrintStream terminal) {
@@ -69,7 +72,7 @@ public final class StartTraining {
         CompletableFuture.runAsync(
             () -> Runtime.getRuntime().halt(1),
             CompletableFuture.delayedExecutor(LIMIT_MS, TimeUnit.MILLISECONDS));
-    // The threads of the members would keep a failed training alive until that limit.
+    // Otherwise the members' threads would keep a failed training alive until the time limit.
     Thread.currentThread()
         .setUncaughtExceptionHandler(
             (thread, failure) -> {
@@ -77,14 +80,15 @@ public final class StartTraining {
               Runtime.getRuntime().halt(1);
             });
     Engines engines = Engines.find();
-    // First of all, or Log4j would configure itself to log nothing. This member idles to the end.
+    // This must come first, or Log4j would configure itself to log nothing. The member then stays
+    // idle.
     NodeConfig first = config(engines, "--data-dir=" + directory.resolve("process"));
     MemberProcess.run(first, List.of(), terminal);
     Vertx vertx = Vertx.vertx(VertxLoop.options());
     for (String engine : engines.names()) {
       NodeConfig config =
           config(engines, "--storage-engine=" + engine, "--data-dir=" + directory.resolve(engine));
-      // The second start finds data, and needs other classes.
+      // The second startup finds existing data, so it loads different classes.
       for (int i = 0; i < 2; i++) {
         try (RunningMember node = start(config)) {
           sendRequests(vertx, node.clientPorts().get(0));
@@ -121,9 +125,9 @@ public final class StartTraining {
     return NodeConfig.read(Settings.resolve(parsed.flags(), Map.of()), engines.names());
   }
 
-  /** Puts three members under load, and starts them again on the data that they have then. */
+  /** Runs three members under load, then restarts them with the resulting data. */
   private static void loadCluster(Engines engines, Path directory, int seconds) {
-    // Also for clients: a listener on port 0 could get a port that another is about to take.
+    // Pick the client ports too: a listener on port 0 could take a port that is meant for another.
     List<String> urls = freeLocalUrls(4 * MEMBERS);
     List<String> clients = urls.subList(3 * MEMBERS, 4 * MEMBERS);
     List<String> peers =
@@ -180,7 +184,7 @@ public final class StartTraining {
     List<String> command =
         List.of(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-XX:TieredStopAtLevel=1", // the members need the cores
+            "-XX:TieredStopAtLevel=1", // leave the CPUs to the members
             "-XX:+UseSerialGC",
             "-XX:-UsePerfData",
             "-cp",
@@ -198,7 +202,9 @@ public final class StartTraining {
     }
   }
 
-  /** Runs a task on a thread of its own: members wait for each other when they start and stop. */
+  /**
+   * Runs a task on a new thread, because members wait for each other during startup and shutdown.
+   */
   private static void run(Runnable task) {
     new Thread(task, "training").start();
   }

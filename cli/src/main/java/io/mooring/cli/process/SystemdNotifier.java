@@ -10,17 +10,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notifies systemd when the member serves and when it stops, for units with {@code Type=notify},
- * such as etcd's own. A state is a datagram to the Unix socket that the variable {@code
- * NOTIFY_SOCKET} names: a path, or an abstract name that begins with {@code @}. Netty sends it,
- * since the JDK has no Unix datagrams. Without the variable nothing is sent.
+ * Notifies systemd when the member is ready and when it is stopping, for units with {@code
+ * Type=notify}, such as etcd's own. Each state is sent as a datagram to the Unix socket in {@code
+ * NOTIFY_SOCKET}, which is a path or an abstract name that begins with {@code @}. This uses Netty
+ * because the JDK does not support Unix datagram sockets. Nothing is sent if the variable is unset.
  */
 final class SystemdNotifier {
 
-  /** The member serves clients; systemd starts the units that wait for it. */
+  /** The member is serving clients, so systemd can start the units that depend on it. */
   static final String READY = "READY=1";
 
-  /** The member stops because of a signal. */
+  /** The member is shutting down. */
   static final String STOPPING = "STOPPING=1";
 
   private static final Logger LOG = LoggerFactory.getLogger(SystemdNotifier.class);
@@ -30,14 +30,17 @@ final class SystemdNotifier {
   /**
    * Creates a notifier.
    *
-   * @param address value of {@code NOTIFY_SOCKET}; null or empty when systemd expects no
-   *     notification
+   * @param address the value of {@code NOTIFY_SOCKET}, or null or empty if systemd expects no
+   *     notifications
    */
   SystemdNotifier(@Nullable String address) {
     this.address = address == null || address.isEmpty() ? null : address;
   }
 
-  /** Sends a state. After a failure, which is logged, systemd waits for its timeout. Any thread. */
+  /**
+   * Sends a state. A failure is only logged, and systemd then waits for its timeout. May be called
+   * on any thread.
+   */
   void send(String state) {
     if (address == null) {
       return;

@@ -25,12 +25,12 @@ import org.bouncycastle.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses certificates that Go accepts and the JDK does not, such as those with an empty issuer or
- * subject. The JDK parses whatever it can; Bouncy Castle gets the rest.
+ * Parses certificates that Go accepts but the JDK rejects, such as those with an empty issuer or
+ * subject. It tries the JDK's parser first, and falls back to Bouncy Castle.
  *
- * <p>A handshake parses with the first security provider of the process, and has no other hook. So
- * {@link #install} puts this factory there. It decides only what is well-formed, not what is
- * trusted.
+ * <p>A TLS handshake parses certificates with the process's first security provider and offers no
+ * other hook, so {@link #install} registers this factory in that position. It determines only which
+ * certificates are well-formed, not which are trusted.
  */
 public final class TolerantCertificateFactory extends CertificateFactorySpi {
 
@@ -46,7 +46,9 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
     this.strict = strict;
   }
 
-  /** Makes this the factory of the process. To be called before its first handshake. Any thread. */
+  /**
+   * Installs this factory process-wide. Must be called before the first handshake, on any thread.
+   */
   public static void install() {
     if (Security.getProvider(PROVIDER) != null) {
       return;
@@ -55,10 +57,10 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
       System.setProperty(MAX_HANDSHAKE_MESSAGE, Integer.toString(Tls.MAX_CHAIN_BYTES));
     }
     System.setProperty(Properties.X509_ALLOW_EMPTY_ISSUER_CERT, "true");
-    // A handshake knows Ed25519 keys only by the name that the JDK gives them.
+    // The TLS handshake recognizes Ed25519 keys only by the JDK's algorithm name.
     System.setProperty(Properties.EMULATE_ORACLE, "true");
     try {
-      // Of threads that race here, the first one adds its provider.
+      // If threads race here, only the first one adds its provider.
       Security.insertProviderAt(new FactoryProvider(CertificateFactory.getInstance(X509)), 1);
     } catch (CertificateException e) {
       throw new AssertionError("every Java platform has X.509", e);
@@ -82,7 +84,10 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
     }
   }
 
-  /** Loading Bouncy Castle's provider takes half a second, so it happens only when needed. */
+  /**
+   * Creates the fallback parser on demand, because loading Bouncy Castle's provider takes half a
+   * second.
+   */
   private static CertificateFactorySpi tolerant() {
     return new org.bouncycastle.jcajce.provider.asymmetric.x509.CertificateFactory();
   }
@@ -105,7 +110,10 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
     }
   }
 
-  /** The JDK throws unchecked exceptions for some malformed parts, such as an empty key. */
+  /**
+   * Parses with the JDK, and wraps the unchecked exceptions that it throws for some malformed
+   * fields, such as an empty key.
+   */
   private Certificate parseStrictly(InputStream in) throws CertificateException {
     try {
       return strict.generateCertificate(in);
@@ -114,7 +122,10 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
     }
   }
 
-  /** Returns null for what Go refuses, too: other encodings than DER, negative serial numbers. */
+  /**
+   * Parses with Bouncy Castle. Returns null for certificates that Go also rejects, such as those
+   * with a non-DER encoding or a negative serial number.
+   */
   private static @Nullable X509Certificate parseTolerantly(byte[] der) {
     try {
       if (Arrays.equals(ASN1Primitive.fromByteArray(der).getEncoded(ASN1Encoding.DER), der)

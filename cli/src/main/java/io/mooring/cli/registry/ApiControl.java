@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Controls an instance through the catalogue's API, which knows those of every protocol. */
+/**
+ * Controls an instance through the catalog API, which covers instances from every registration
+ * protocol.
+ */
 record ApiControl(RemoteCluster cluster, InstanceName name, Duration timeout)
     implements InstanceControl {
 

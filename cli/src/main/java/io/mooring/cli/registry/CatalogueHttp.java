@@ -21,22 +21,26 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Calls the JSON API of a member's catalogue, for what etcd's API cannot do. */
+/** Calls a member's JSON catalog API, for operations that etcd's API does not support. */
 final class CatalogueHttp {
 
-  /** For what a member knows by itself. */
+  /** The timeout for requests that a member serves from its local state. */
   private static final Duration LOCAL_TIMEOUT = Duration.ofSeconds(3);
 
-  /** The default for what needs a leader. A member answers within 15 s, if only with an error. */
+  /**
+   * The default timeout for requests that need a leader. A member responds within 15 s, if only
+   * with an error.
+   */
   static final Duration QUORUM_TIMEOUT = Duration.ofSeconds(20);
 
   private CatalogueHttp() {}
 
   /**
-   * Returns the {@code catalogue-prefixes} of the first endpoint that answers. A server without a
-   * catalogue has none.
+   * Returns the {@code catalogue-prefixes} of the first endpoint that responds. The list is empty
+   * for a server without a catalog.
    *
-   * @return empty if they cannot be known, as over a Unix socket or for the user of a certificate
+   * @return an empty {@code Optional} if they cannot be determined, such as over a Unix socket or
+   *     when the only credential is a client certificate
    */
   static Optional<List<String>> prefixes(RemoteCluster cluster) {
     try {
@@ -48,16 +52,18 @@ final class CatalogueHttp {
           ? Optional.of(List.of())
           : Optional.empty();
     } catch (IOException e) {
-      return Optional.empty(); // the calls that follow report a cluster that does not answer
+      return Optional.empty(); // later calls will report that the cluster is unreachable
     }
   }
 
-  /** Returns whether the API asks for a token or a password, and the command has none. */
+  /**
+   * Returns whether the catalog API requires a token or password that the command does not have.
+   */
   static boolean refusesLogin(RemoteCluster cluster) {
     try {
       return askPrefixes(cluster).status() == HttpURLConnection.HTTP_UNAUTHORIZED;
     } catch (IOException e) {
-      return false; // the calls that follow report a cluster that does not answer
+      return false; // later calls will report that the cluster is unreachable
     }
   }
 
@@ -67,10 +73,11 @@ final class CatalogueHttp {
   }
 
   /**
-   * Returns the items on all pages of a list.
+   * Fetches all pages of a list and returns their items.
    *
-   * @param route also the name of the items in an answer, such as {@code instances}
-   * @throws StartException as {@link #post} does
+   * @param route the route, such as {@code instances}, which is also the name of the array in the
+   *     response
+   * @throws StartException in the same cases as {@link #post}
    */
   static List<JsonObject> list(
       RemoteCluster cluster,
@@ -91,7 +98,7 @@ final class CatalogueHttp {
     }
   }
 
-  /** Returns the first response of a list; see {@link #list}. */
+  /** Like {@link #list}, but returns only the response for the first page. */
   static JsonObject firstPage(
       RemoteCluster cluster,
       String route,
@@ -112,9 +119,10 @@ final class CatalogueHttp {
   }
 
   /**
-   * Sends a request that may be repeated to the first endpoint that answers.
+   * Sends a POST to the first endpoint that responds. The request must be safe to retry.
    *
-   * @throws StartException with the member's reason if it refuses, or if none answers
+   * @throws StartException if no member responds, or with the member's reason if it rejects the
+   *     request
    */
   static JsonObject post(RemoteCluster cluster, String route, JsonObject body, Duration timeout) {
     return require(cluster, route, "", body, timeout);

@@ -20,8 +20,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The commands that change an instance's control key: {@code mooring drain}, {@code undrain} and
- * {@code weight}.
+ * The base class of the commands that change an instance's override key: {@code mooring drain},
+ * {@code undrain} and {@code weight}.
  */
 public abstract class ControlCommand extends ClientCommand {
 
@@ -36,7 +36,7 @@ public abstract class ControlCommand extends ClientCommand {
 
   @Mixin private NamespaceOption namespace = new NamespaceOption();
 
-  /** The command {@code mooring drain}. */
+  /** The {@code mooring drain} command. */
   @CommandLine.Command(
       name = "drain",
       description = {
@@ -66,7 +66,7 @@ public abstract class ControlCommand extends ClientCommand {
     }
   }
 
-  /** The command {@code mooring undrain}. */
+  /** The {@code mooring undrain} command. */
   @CommandLine.Command(
       name = "undrain",
       description = {
@@ -85,7 +85,10 @@ public abstract class ControlCommand extends ClientCommand {
       return change(cluster, invocation, "undrain", InstanceControl::undrain);
     }
 
-    /** The members move the instance's key a moment after the control key has changed. */
+    /**
+     * Polls the status, because the members move the instance's key shortly after the override
+     * changes.
+     */
     @Override
     String outcome(RemoteCluster cluster, InstanceControl control) {
       for (int attempt = 0; attempt < SETTLE_ATTEMPTS; attempt++) {
@@ -102,7 +105,7 @@ public abstract class ControlCommand extends ClientCommand {
     }
   }
 
-  /** The command {@code mooring weight}. */
+  /** The {@code mooring weight} command. */
   @CommandLine.Command(
       name = "weight",
       description = {
@@ -136,10 +139,12 @@ public abstract class ControlCommand extends ClientCommand {
     }
   }
 
-  /** Returns what the instance is after the change, as the end of a sentence about it. */
+  /**
+   * Describes the instance's state after the change. The text is printed after the instance's name.
+   */
   abstract String outcome(RemoteCluster cluster, InstanceControl control);
 
-  /** Makes a change to the instance, and prints what the instance is afterwards. */
+  /** Applies a change to the instance and prints the resulting state. */
   final int change(
       RemoteCluster cluster,
       Invocation invocation,
@@ -167,7 +172,7 @@ public abstract class ControlCommand extends ClientCommand {
     return 0;
   }
 
-  /** Says which part of the name is wrong: the id, the service, or perhaps the namespace. */
+  /** Explains what was not found: the instance ID, the service, or possibly the namespace. */
   private String describeAbsence(InstanceControl control) {
     List<String> ids = control.instanceIds();
     if (!ids.isEmpty()) {

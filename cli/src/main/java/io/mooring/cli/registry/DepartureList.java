@@ -92,7 +92,7 @@ final class DepartureList {
     }
   }
 
-  /** Prints a few notes on instances that left in the last hour and are not listed again. */
+  /** Prints a few notes about instances that left in the last hour and have not returned. */
   void printNotes(Invocation invocation, List<InstanceRow> listed) {
     Set<String> seen = new HashSet<>();
     listed.forEach(instance -> seen.add(instance.id()));

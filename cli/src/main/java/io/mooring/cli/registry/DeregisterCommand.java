@@ -10,7 +10,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring deregister}. */
+/** The {@code mooring deregister} command. */
 @CommandLine.Command(
     name = "deregister",
     description = {

@@ -10,16 +10,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one instance and changes its control key. The methods block, and a change returns the
- * answer that the catalogue's API documents for it.
+ * Reads one instance and changes its override key. All methods block. Each change returns the
+ * response that the catalog API documents for it.
  */
 interface InstanceControl {
 
   /**
-   * Uses the catalogue's API, unless the login is a certificate. No API over HTTP takes one for a
-   * user, since a proxy's certificate would give its name to all of the proxy's clients.
+   * Returns an implementation that uses the catalog API, unless the API requires credentials and
+   * the command has only a client certificate. No HTTP API authenticates users by certificate,
+   * because all clients of a proxy would get the proxy's identity.
    *
-   * @param timeout for each call of the catalogue's API
+   * @param timeout the timeout for each catalog API call
    */
   static InstanceControl of(
       RemoteCluster cluster, InstanceName name, Instant now, Duration timeout) {
@@ -30,27 +31,27 @@ interface InstanceControl {
         : new ApiControl(cluster, name, timeout);
   }
 
-  /** Returns the instance's status, such as {@code UP}; null if it is not registered. */
+  /** Returns the instance's status, such as {@code UP}, or null if it is not registered. */
   @Nullable String status();
 
-  /** Returns whether a control key drains the instance, which is not registered. */
+  /** Returns whether a drain override remains for the instance, which is not registered. */
   boolean hasOrphanedDrain();
 
-  /** Returns the ids of all instances of its service. */
+  /** Returns the IDs of all instances of the same service. */
   List<String> instanceIds();
 
-  /** Returns the names of all services of its namespace. */
+  /** Returns the names of all services in the same namespace. */
   List<String> serviceNames();
 
   /**
    * Drains the instance.
    *
-   * @param by is recorded only while users are off
+   * @param by the operator's name, which is recorded only if authentication is disabled
    */
   JsonObject drain(String reason, String by);
 
   JsonObject undrain();
 
-  /** Sets a weight, or with 0 returns to the registered one. */
+  /** Overrides the weight. 0 restores the registered weight. */
   JsonObject weight(int weight);
 }

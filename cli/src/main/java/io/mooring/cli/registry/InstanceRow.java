@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 /**
  * An instance in the output of {@code mooring services}.
  *
- * @param reason why a critical check failed; empty if none gives a reason
+ * @param reason why a critical check failed, or empty if no check gives a reason
  */
 record InstanceRow(
     String service,
@@ -39,7 +39,7 @@ record InstanceRow(
         instance.layout().text());
   }
 
-  /** Converts an instance in a response of the JSON API. */
+  /** Converts an instance from a catalog API response. */
   static InstanceRow fromApi(JsonObject instance) {
     return new InstanceRow(
         instance.getString("service"),

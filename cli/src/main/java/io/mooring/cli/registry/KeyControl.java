@@ -26,16 +26,17 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Controls an instance by reading and writing keys over gRPC, where a certificate is a user. It
- * knows only the default prefixes, and ends no drain that is stored in the instance's own key.
+ * Controls an instance by reading and writing keys over gRPC, which accepts client certificates as
+ * credentials. It reads only the default prefixes, and cannot clear a drain that is stored in the
+ * instance's own key.
  *
- * @param user the certificate's
- * @param now the time that a drain records
+ * @param user the user that the certificate identifies
+ * @param now the time to record in a drain
  */
 record KeyControl(RemoteCluster cluster, InstanceName name, String user, Instant now)
     implements InstanceControl {
 
-  /** An attempt fails only because another writer has succeeded. */
+  /** The limit on compare-and-swap attempts. One fails only if another writer has succeeded. */
   private static final int MAX_ATTEMPTS = 20;
 
   @Override
@@ -100,9 +101,9 @@ record KeyControl(RemoteCluster cluster, InstanceName name, String user, Instant
   }
 
   /**
-   * Changes the control key without losing what another writer stores meanwhile.
+   * Updates the override key with compare-and-swap, so that concurrent writes are not lost.
    *
-   * @param edit from the old value to the new one; an empty text stands for no key
+   * @param edit maps the old value to the new one; an empty string means that the key is absent
    */
   private void edit(UnaryOperator<String> edit) {
     String key = name.controlKey();

@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring register}. */
+/** The {@code mooring register} command. */
 @CommandLine.Command(
     name = "register",
     description = {

@@ -18,8 +18,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalogue of a cluster, built from its keys by the code with which a member builds its own.
- * So it is the same, and the cluster needs none: it may be etcd.
+ * A cluster's catalog, built on the client from the cluster's keys. It uses the same code as a
+ * member, so the result is the same, and it also works with servers that have no catalog, such as
+ * etcd.
  *
  * @param denied the prefixes that the user may not read
  */
@@ -39,10 +40,11 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
   }
 
   /**
-   * Reads all sources at one revision, so that an instance that moves between two is seen once.
+   * Reads all sources at one revision, so that an instance that moves between sources appears
+   * exactly once.
    *
-   * @param service null for all; the view may have others beside it
-   * @throws MooringException also if the user may read none of the prefixes
+   * @param service the service to read, or null for all. The view may also contain other services.
+   * @throws MooringException if a read fails, or the user may not read any of the prefixes
    */
   static RemoteCatalogue read(
       RemoteCluster cluster,
@@ -90,7 +92,10 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
     return new RemoteCatalogue(index.publish(revision), denied);
   }
 
-  /** Reads at a revision, or for 0 at the newest one, which it returns. */
+  /**
+   * Reads a range into the index at the given revision, or at the latest if it is 0. Returns the
+   * revision used.
+   */
   private static long read(
       BlockingClient store,
       KeyRange range,

@@ -28,7 +28,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring services}. */
+/** The {@code mooring services} command. */
 @CommandLine.Command(
     name = "services",
     description = {
@@ -139,7 +139,9 @@ public final class ServicesCommand extends ClientCommand {
     return rows(catalogue.view());
   }
 
-  /** Returns the instances that a member knows without a quorum; empty if none responds. */
+  /**
+   * Returns a member's last known instances without requiring a quorum, or empty if none responds.
+   */
   private Optional<List<InstanceRow>> lastKnown(
       RemoteCluster cluster, List<Source> sources, Invocation invocation) {
     try {

@@ -1,4 +1,7 @@
-/** The commands for the service registry. Internal: not a supported API. */
+/**
+ * Commands for the service registry. Start with {@link io.mooring.cli.registry.ServicesCommand}.
+ * Internal: not a supported API.
+ */
 @NullMarked
 package io.mooring.cli.registry;
 

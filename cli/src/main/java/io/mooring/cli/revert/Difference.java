@@ -9,38 +9,40 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key whose value is not what it was, and what a revert does about it.
+ * A key that differs between the current and the earlier state, and how a revert handles it.
  *
- * @param current null if the key does not exist
- * @param earlier null if it did not exist
- * @param modRevision of the current value; 0 if there is none
+ * @param current the current value, or null if the key does not exist
+ * @param earlier the earlier value, or null if the key did not exist
+ * @param modRevision the key's current mod revision, or 0 if it does not exist
  */
 record Difference(
     Action action, Bytes key, @Nullable Bytes current, @Nullable Bytes earlier, long modRevision) {
 
   enum Action {
-    /** The key has been deleted, and is written again. */
+    /** The key has been deleted, and will be recreated. */
     RESTORE,
-    /** The key gets its earlier value. */
+    /** The key will be reset to its earlier value. */
     CHANGE,
-    /** The key is newer, and is deleted. */
+    /** The key did not exist in the earlier state, and will be deleted. */
     DELETE,
-    /** The key is newer, and stays. */
+    /** The key did not exist in the earlier state, and will be kept. */
     KEEP,
-    /** The key has or had a lease. Writing it would bring back a dead instance, or break a lock. */
+    /** The key has or had a lease. Writing it could resurrect a dead instance or break a lock. */
     SKIP_LEASED,
-    /** The key is a record of Mooring, or belongs to one. See {@link ProtectedKeys}. */
+    /**
+     * The key is one of Mooring's internal records, or is tied to one. See {@link ProtectedKeys}.
+     */
     SKIP_OWN,
-    /** The key is or was locked through Consul's API. */
+    /** The key is or was locked through the Consul API. */
     SKIP_LOCKED,
-    /** The key may be locked, and the user may not read whether it is. */
+    /** The key may be locked, but the user lacks the permission to check. */
     SKIP_UNCHECKED;
 
     boolean writes() {
       return this == RESTORE || this == CHANGE || this == DELETE;
     }
 
-    /** Returns its name in the output. */
+    /** Returns the action's name in the output. */
     String word() {
       return writes() || this == KEEP ? name().toLowerCase(Locale.ROOT) : "skip";
     }
@@ -50,7 +52,7 @@ record Difference(
     return new Difference(other, key, current, earlier, modRevision);
   }
 
-  /** A key with its value, from a store or from a backup. */
+  /** A version of a key, read from a store or a backup. */
   record Version(Bytes key, Bytes value, long lease, long modRevision) {
 
     static Version of(KeyValue stored) {
@@ -58,9 +60,7 @@ record Difference(
     }
   }
 
-  /**
-   * Compares two states, each in the order of its keys. Only the differences are kept in memory.
-   */
+  /** Compares two states, each sorted by key. Only the differences are kept in memory. */
   static List<Difference> between(
       Iterator<Version> currentKeys, Iterator<Version> earlierKeys, boolean deleteNewer) {
     List<Difference> differences = new ArrayList<>();

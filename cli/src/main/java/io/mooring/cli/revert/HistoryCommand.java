@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring history}. It works with etcd, too. */
+/** The {@code mooring history} command. It also works with etcd. */
 @CommandLine.Command(
     name = "history",
     description = {
@@ -87,7 +87,10 @@ public final class HistoryCommand extends ClientCommand {
     return 0;
   }
 
-  /** Prints a change. {@code before} is null if the key did not exist, or that is compacted. */
+  /**
+   * Prints a change. {@code before} is null if the key did not exist or the previous version has
+   * been compacted.
+   */
   private void show(Invocation invocation, Bytes key, Change change, @Nullable KeyValue before) {
     KeyValue written = change.written();
     String action = written == null ? "delete" : written.version() == 1 ? "create" : "change";

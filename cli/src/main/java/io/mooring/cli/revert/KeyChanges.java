@@ -24,9 +24,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the changes of one key, from the newest back, with etcd's API alone. A read tells when a
- * key was last written, but not when an absent one was deleted. For that, a watch replays the
- * deletions of the key, once. Used by one thread, which waits.
+ * Finds the changes to one key, newest first, using only etcd's API. A read shows when a key was
+ * last written, but not when a missing key was deleted, so the key's deletions are replayed once
+ * with a watch. Used by a single thread, which blocks.
  */
 final class KeyChanges {
 
@@ -37,10 +37,10 @@ final class KeyChanges {
    */
   record Change(long revision, @Nullable KeyValue written) {}
 
-  /** etcd drops a progress request while a watch is catching up, so it is repeated. */
+  /** How often to resend the progress request, which etcd drops while a watch is catching up. */
   private static final long PROGRESS_INTERVAL_MS = 20;
 
-  /** The id in the answer to a progress request. */
+  /** The watch ID in the response to a progress request. */
   private static final long ALL_WATCHES = -1;
 
   private static final WatchRequest PROGRESS =
@@ -48,7 +48,7 @@ final class KeyChanges {
           .setProgressRequest(WatchProgressRequest.getDefaultInstance())
           .build();
 
-  /** Ends a sentence about history that is gone. */
+  /** The suffix for messages about compacted history. */
   static final String USE_BACKUP =
       "; to restore older versions from a backup, use: mooring revert --from FILE";
 
@@ -64,7 +64,7 @@ final class KeyChanges {
     this.err = err;
   }
 
-  /** Returns the message for a key without any change. */
+  /** Returns the message for a key that has no retained versions. */
   String noneKept() {
     String none =
         "no such key, and no earlier version of it was found: " + SafeText.of(key.toArray());
@@ -73,16 +73,18 @@ final class KeyChanges {
         : none;
   }
 
-  /** Whether the search for deletions has met a compaction, before which there may be more. */
+  /**
+   * Returns whether the search for deletions reached a compaction, so older ones may be missing.
+   */
   boolean isCompacted() {
     return oldestRevision > 1;
   }
 
   /**
-   * Returns the last change at or before a revision; null if none is kept.
+   * Returns the last change at or before a revision, or null if none is retained.
    *
-   * @param revision not above that of an earlier call
-   * @throws MooringException {@code COMPACTED} if that revision is
+   * @param revision must not exceed the revision of any earlier call
+   * @throws MooringException {@code COMPACTED} if the revision has been compacted
    */
   @Nullable Change lastUpTo(long revision) {
     KeyValue found = at(revision);
@@ -97,9 +99,9 @@ final class KeyChanges {
   }
 
   /**
-   * Returns the key as it was at a revision; null if it did not exist.
+   * Returns the key as of a revision, or null if it did not exist.
    *
-   * @throws MooringException {@code COMPACTED} if that revision is
+   * @throws MooringException {@code COMPACTED} if the revision has been compacted
    */
   @Nullable KeyValue at(long revision) {
     Get get = Get.of(KeyRange.key(key)).atRevision(revision);
@@ -132,13 +134,13 @@ final class KeyChanges {
       if (e.reason() != MooringException.Reason.PERMISSION_DENIED) {
         throw e;
       }
-      return true; // only versions that are new enough ask for a permission here
+      return true; // only sufficiently recent versions require a permission for this call
     }
   }
 
   /**
-   * A watch that ends when it has caught up. The client's own watches ask for their progress only
-   * every few seconds. The observer runs on the event loop.
+   * A watch that ends as soon as it has caught up. The client's regular watches request progress
+   * only every few seconds. The observer methods run on the event loop.
    */
   private final class Replay implements Stream.Observer<WatchResponse> {
 
@@ -151,7 +153,10 @@ final class KeyChanges {
       this.upTo = upTo;
     }
 
-    /** Returns 0 when all deletions are known, or the oldest revision if {@code from} is older. */
+    /**
+     * Collects the deletions since {@code from}. Returns 0 on success, or the compaction revision
+     * if {@code from} has been compacted.
+     */
     long run(long from, long deadlineNs) {
       WatchCreateRequest.Builder create =
           WatchCreateRequest.newBuilder()

@@ -1,6 +1,6 @@
 /**
- * The commands that list the versions of a key, and put keys back to an earlier state by ordinary
- * writes. Internal: not a supported API.
+ * Commands that list a key's versions, and revert keys to an earlier state using ordinary writes.
+ * Start with {@link io.mooring.cli.revert.RevertCommand}. Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.cli.revert;
