@@ -32,7 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** The program. It runs a member, or one of the {@link Commands}. */
+/** The entry point, which either starts a member or runs one of the {@link Commands}. */
 public final class Main {
 
   private static final PrintStream OUT = new PrintStream(System.out, true, StandardCharsets.UTF_8);
@@ -40,11 +40,13 @@ public final class Main {
 
   private Main() {}
 
-  /** Runs the program. A member stops at a signal or after a failure that it cannot survive. */
+  /** Runs the program. A member runs until it receives a signal or has a fatal error. */
   public static void main(String[] args) {
     boolean member = GlobalOptions.startsMember(List.of(args));
     if (member) {
-      Signals.exitWithStatusZero(); // first, because the JVM exits with 143 on an earlier SIGTERM
+      Signals
+          .exitWithStatusZero(); // must come first: a SIGTERM before this makes the JVM exit with
+                                 // 143
     }
     StartClock.begin();
     JdkSettings.apply();
@@ -52,7 +54,7 @@ public final class Main {
     if (exitCode != Command.RUNNING) {
       OUT.flush();
       ERR.flush();
-      // A failed start may leave threads, which would keep the process alive.
+      // Halt, because a failed startup may leave threads that would keep the process alive.
       Runtime.getRuntime().halt(exitCode);
     }
   }
@@ -86,7 +88,10 @@ public final class Main {
     }
   }
 
-  /** The flags of a member have a parser of their own, so that a start does not load picocli. */
+  /**
+   * Handles a member's command line. Server flags have their own parser, so that startup does not
+   * load picocli.
+   */
   private static int server(String[] given) {
     String[] args = GlobalOptions.startFirst(List.of(given)).toArray(new String[0]);
     Parsed parsed = CommandLineParser.parse(args);
@@ -104,7 +109,7 @@ public final class Main {
     Set<String> engines = Program.engineNames();
     Settings settings = Settings.resolve(parsed.flags(), System.getenv());
     NodeConfig config = NodeConfig.read(settings, engines);
-    Plugins.engines().configure(config); // checks the engine's options
+    Plugins.engines().configure(config); // validates the engine options
     List<String> notes = new ArrayList<>(parsed.notes());
     notes.addAll(settings.notes());
     try (NativeLibraries unpacked = NativeLibraries.unpackPrivately(config.dataDir())) {

@@ -1,6 +1,6 @@
 /**
- * The entry point of {@code mooring.jar}. Start scripts name it, so it stays in this package. Its
- * classes are internal.
+ * The entry point of {@code mooring.jar}, {@link io.mooring.server.Main}. Startup scripts refer to
+ * it by name, so it must stay in this package. Its classes are internal.
  */
 @NullMarked
 package io.mooring.server;

@@ -18,49 +18,53 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Finds the keys that a revert leaves alone although they have no lease:
+ * Identifies the keys that a revert skips even though they have no lease:
  *
  * <ul>
- *   <li>Mooring's own records, such as sessions, drains and the marks of exactly-once writes. They
- *       change together with each other and with leases, which a revert does not bring back.
- *   <li>A value of Consul's KV that is or was locked. The lock is in one of those records.
- *   <li>The key of an instance that is or was on standby. Its status moves an instance between two
- *       keys, and the other is one of those records.
+ *   <li>Mooring's internal records, such as sessions, drains and exactly-once write markers. They
+ *       must stay consistent with each other and with leases, which a revert does not restore.
+ *   <li>Consul KV entries that are or were locked. The lock is stored in an internal record.
+ *   <li>The key of an instance that is or was on standby. A status change moves an instance between
+ *       two keys, and the standby key is an internal record.
  * </ul>
  *
- * A lock or a move also writes the key itself. So one that happens during the revert is a conflict.
+ * <p>Locking or moving a key also writes the key itself, so doing either during a revert is
+ * detected as a conflict.
  */
 final class ProtectedKeys {
 
-  // As in OwnKeys of Consul's dialect, which this module has only at run time.
+  // Duplicated from the Consul API's OwnKeys, which is only a run-time dependency of this module.
   private static final String CONSUL_RECORDS = "/mooring/consul/";
   private static final String CONSUL_METAS = CONSUL_RECORDS + "meta";
   private static final String CONSUL_VALUES = "/consul/kv/";
 
-  /** The flags of the key in which Consul's clients list the holders of a semaphore. */
+  /** The flags value of the key in which Consul clients list a semaphore's holders. */
   private static final long SEMAPHORE_FLAGS = 0xe0f69a2baa414de0L;
 
   /** The keys of a store at one revision, or of a backup. */
   @FunctionalInterface
   interface State {
-    /** Returns those of a range, in order. */
+    /** Returns the keys in a range, in key order. */
     Iterator<Version> scan(KeyRange range);
   }
 
   /**
-   * The records of a directory, in either state.
+   * The internal records under one prefix, from both states.
    *
-   * @param names their keys without the directory
-   * @param readable false if the user lacks the permission
+   * @param names the record keys, without the prefix
+   * @param readable false if the user lacks permission to read them
    */
   private record Records(Set<String> names, boolean readable) {}
 
   private final List<State> states;
 
-  /** Each directory is read when the first key needs it. */
+  /** Loaded lazily, when the first key needs a prefix's records. */
   private final Map<String, Records> recordsByDirectory = new HashMap<>();
 
-  /** Both states must have the {@link #isOwnRecord own records}, whatever range is reverted. */
+  /**
+   * Both states must include the {@link #isOwnRecord internal records}, regardless of the range
+   * being reverted.
+   */
   ProtectedKeys(State current, State earlier) {
     this.states = List.of(current, earlier);
   }
@@ -73,7 +77,7 @@ final class ProtectedKeys {
         .anyMatch(text::startsWith);
   }
 
-  /** Returns a difference as it is, or with the reason to skip it. */
+  /** Returns the difference with a skip action if its key is protected, or else unchanged. */
   Difference protect(Difference difference) {
     Bytes key = difference.key();
     if (isOwnRecord(key)) {
@@ -94,7 +98,8 @@ final class ProtectedKeys {
         return difference.with(Action.SKIP_LOCKED);
       }
     } else if (text.startsWith(namespace.serving())) {
-      // A user who may not read these is no user of the registry, and has other keys here.
+      // A user who cannot read the standby keys does not use the registry, so these keys are not
+      // instances.
       Records standby = records(namespace.standby(), any -> true);
       if (standby.names.contains(text.substring(namespace.serving().length()))) {
         return difference.with(Action.SKIP_OWN);
@@ -133,7 +138,7 @@ final class ProtectedKeys {
       return (fields.getValue("session") instanceof String session && !session.isEmpty())
           || (fields.getValue("flags") instanceof Long flags && flags == SEMAPHORE_FLAGS);
     } catch (DecodeException e) {
-      return false; // the dialect has not written it
+      return false; // not written by the Consul API
     }
   }
 }

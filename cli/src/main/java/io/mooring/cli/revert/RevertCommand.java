@@ -31,7 +31,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The command {@code mooring revert}. It works with etcd, too. */
+/** The {@code mooring revert} command. It also works with etcd. */
 @CommandLine.Command(
     name = "revert",
     description = {
@@ -121,7 +121,10 @@ public final class RevertCommand extends ClientCommand {
     return revert(store, earlier, earlierKeys, revision, invocation);
   }
 
-  /** Shows or writes what differs between an earlier state and that at a revision. */
+  /**
+   * Compares an earlier state with the state at {@code revision}, and prints the differences or
+   * reverts them.
+   */
   private int revert(
       BlockingClient store,
       State earlier,
@@ -195,7 +198,7 @@ public final class RevertCommand extends ClientCommand {
     try {
       writer.write(changes);
     } catch (MooringException e) {
-      // If the write was applied after all, a second --previous would undo it.
+      // If the failed write was actually applied, repeating --previous would undo the revert.
       String how =
           previous
               ? " with --to-revision " + toRevision + " --delete-newer instead of --previous"

@@ -17,18 +17,19 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Writes the changes of a revert, each only if its key is still as it was read.
+ * Writes the changes of a revert, each on the condition that its key is unchanged since it was
+ * read.
  *
- * <p>If the cluster takes all changes in one transaction, they are written together or not at all.
- * Otherwise they are written in batches, and a conflict holds back only its own key. A cluster does
- * not tell its limits, so a refusal is what makes the batches smaller.
+ * <p>If the cluster accepts all changes in one transaction, they are applied atomically. Otherwise
+ * they are written in batches, and a conflict affects only its own key. A cluster does not report
+ * its limits, so a batch is split whenever it is rejected.
  */
 final class RevertWriter {
 
-  /** No setting lets a member take a larger request. */
+  /** The largest request that a member accepts with any configuration. */
   private static final long MAX_REQUEST_BYTES = 64 << 20;
 
-  /** Within the default limits of a transaction. */
+  /** Fits within the default transaction limits. */
   private static final int BATCH_KEYS = 128;
 
   private static final long BATCH_BYTES = 1 << 20;
@@ -47,7 +48,8 @@ final class RevertWriter {
   /**
    * Writes the changes.
    *
-   * @throws MooringException when a call fails; what has been reported as written stays so
+   * @throws MooringException if a call fails; changes already reported as written are not rolled
+   *     back
    */
   void write(List<Difference> changes) {
     if (changes.isEmpty()) {
@@ -103,9 +105,9 @@ final class RevertWriter {
   }
 
   /**
-   * Sends one transaction, and reports its writes or its conflicts.
+   * Sends one transaction, and reports either its writes or its conflicts.
    *
-   * @return the changes that the conflicts of others have held back
+   * @return the changes that were not written only because other keys had conflicts
    */
   private List<Difference> commit(List<Difference> changes) {
     List<Get> reads =
@@ -141,7 +143,10 @@ final class RevertWriter {
     return value == null ? Delete.of(KeyRange.key(change.key())) : Put.of(change.key(), value);
   }
 
-  /** The key stands in the comparison, in the write, and in the read for a conflict. */
+  /**
+   * Estimates a change's size in a request. The key appears three times: in the comparison, the
+   * write, and the read that identifies conflicts.
+   */
   private static long bytes(Difference change) {
     Bytes value = change.earlier();
     return 3L * change.key().size() + (value == null ? 0 : value.size());

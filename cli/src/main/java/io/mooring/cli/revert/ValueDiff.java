@@ -5,17 +5,22 @@ import io.mooring.client.Bytes;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Shows a change of a value, for the preview of a revert and for the history of a key. */
+/** Formats a change to a value, for the output of {@code revert} and {@code history}. */
 final class ValueDiff {
 
-  /** Of a longer value, only so much is shown: from shortly before the first difference. */
+  /**
+   * Longer values are cut to an excerpt of this size, starting shortly before the first difference.
+   */
   private static final int EXCERPT_BYTES = 160;
 
   private static final int CONTEXT_BYTES = 40;
 
   private ValueDiff() {}
 
-  /** Returns a line with "-" and one with "+", each after a newline; none for an absent value. */
+  /**
+   * Returns a "-" line for the old value and a "+" line for the new one, each preceded by a
+   * newline. The line for a null value is omitted.
+   */
   static String lines(@Nullable Bytes from, @Nullable Bytes to) {
     int differsAt = from == null || to == null ? 0 : Arrays.mismatch(from.toArray(), to.toArray());
     return (from == null ? "" : "\n  - " + excerpt(from.toArray(), differsAt))
@@ -32,7 +37,10 @@ final class ValueDiff {
         .formatted(SafeText.of(Arrays.copyOfRange(value, from, to)), from, to, value.length);
   }
 
-  /** Steps back over the continuation bytes of UTF-8, of which a character has up to three. */
+  /**
+   * Moves an offset back to the start of its UTF-8 character, over at most three continuation
+   * bytes.
+   */
   private static int characterStart(byte[] value, int offset) {
     int start = offset;
     while (start > Math.max(0, offset - 3)

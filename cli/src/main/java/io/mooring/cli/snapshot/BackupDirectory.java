@@ -19,20 +19,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Decides which backups a new one displaces, in a directory that may also hold those of other
- * clusters. The file format has no cluster id, so the names carry what is needed:
+ * Decides which old backups to delete when a new one is saved. The directory may also contain
+ * backups of other clusters, and the file format has no cluster ID, so the file names carry the
+ * metadata:
  *
  * <pre>
  *   mooring-cdf818194e3a8c32-20270105T030000Z-r8120.db
- *           cluster id       time, UTC        revision
+ *           cluster ID       time, UTC        revision
  * </pre>
  *
- * A backup with a higher revision than the new one always stays: a cluster that is founded again
- * with the same settings can have the same id, and its empty backups must not displace those of its
- * predecessor.
+ * <p>A backup with a higher revision than the new one is always kept. A cluster that is
+ * bootstrapped again with the same settings can get the same ID, and its empty backups must not
+ * replace those of its predecessor.
  *
- * @param time of the new backup, which counts as the newest whatever the clock says
- * @param revision of the new backup
+ * @param time the new backup's time. That backup counts as the newest regardless of the clock.
+ * @param revision the new backup's revision
  */
 record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
 
@@ -40,22 +41,25 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   /**
-   * Which backups stay, the new one included.
+   * Which backups to keep. The counts include the new backup.
    *
-   * @param newest so many of the newest
-   * @param days and the last backup of so many of the latest days that have one
+   * @param newest the number of most recent backups to keep
+   * @param days the number of days for which the last backup is also kept, counting only the most
+   *     recent days that have one
    */
   record Retention(long newest, long days) {}
 
   private record Backup(Path file, String time, long revision) {}
 
-  /** Returns the file of the new backup. */
+  /** Returns the path of the new backup. */
   Path newFile() {
     return path.resolve(
         String.format(Locale.ROOT, "mooring-%x-%s-r%d.db", clusterId, TIME.format(time), revision));
   }
 
-  /** Returns the backups that are not needed once the new one is saved, the oldest first. */
+  /**
+   * Returns the backups that exceed the retention policy once the new one is saved, oldest first.
+   */
   List<Path> surplus(Retention retention) throws IOException {
     List<Path> surplus = new ArrayList<>();
     Set<String> days = new HashSet<>(Set.of(dayOf(TIME.format(time))));
@@ -70,10 +74,11 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
   }
 
   /**
-   * Returns the backups to delete before the new one fits: first the surplus, then the oldest. The
-   * newest one that is intact stays, since the new one may still fail.
+   * Returns the backups to delete to make room for the new one: first those that exceed the
+   * retention policy, then the oldest. The newest intact backup is always kept, because the new one
+   * may still fail.
    *
-   * @return none if all that may be deleted would not free enough
+   * @return an empty list if deleting all candidates would not free enough space
    */
   List<Path> toFree(long missingBytes, Retention retention) throws IOException {
     List<Path> newestFirst = older().stream().map(Backup::file).toList();
@@ -84,7 +89,7 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
     for (int i = newestFirst.size() - 1; i >= 0; i--) {
       candidates.add(newestFirst.get(i));
     }
-    // If none can be verified, the cause may be that this user cannot read them.
+    // If none can be verified, keep the newest: this user may simply be unable to read them.
     candidates.remove(
         newestFirst.stream()
             .filter(BackupDirectory::isIntact)
@@ -102,12 +107,14 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
     return List.of();
   }
 
-  /** Returns the number of backups that stay because their revision is above the new one's. */
+  /**
+   * Returns the number of backups that are kept because their revision exceeds the new backup's.
+   */
   long countAhead() throws IOException {
     return list().stream().filter(it -> it.revision > revision).count();
   }
 
-  /** Returns the backups that the new one may displace, the newest first. */
+  /** Returns the backups that may be deleted in favor of the new one, newest first. */
   private List<Backup> older() throws IOException {
     return list().stream()
         .filter(it -> it.revision <= revision && !it.file.equals(newFile()))

@@ -23,22 +23,24 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a snapshot of a running member of Mooring or etcd. The client's {@link SnapshotDownload}
- * writes the file; this class shows the progress, and gives up a member that is silent.
+ * Saves a backup from a running Mooring or etcd member. The client's {@link SnapshotDownload}
+ * writes the file. This class reports progress, and aborts if the member becomes unresponsive.
  */
 final class BackupSave implements SnapshotDownload.Progress {
 
-  /** Notes that the member prepares the snapshot, within one period of allowed silence. */
+  /**
+   * How many "waiting" messages are printed per idle timeout while the member prepares the backup.
+   */
   private static final int NOTES = 12;
 
   private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(1);
   private static final int MIB = 1 << 20;
 
-  /** How the command waits for a sign of life. A test lets the time pass at once. */
+  /** Waits for download activity. Tests substitute an implementation that skips the wait. */
   interface Wait {
     Wait REAL = (activity, timeoutNs) -> activity.tryAcquire(timeoutNs, TimeUnit.NANOSECONDS);
 
-    /** Returns whether it has got a permit before the timeout. */
+    /** Returns whether a permit was acquired before the timeout. */
     boolean tryAcquire(Semaphore activity, long timeoutNs) throws InterruptedException;
   }
 
@@ -50,7 +52,7 @@ final class BackupSave implements SnapshotDownload.Progress {
   private final LongConsumer makeRoom;
   private final SnapshotDownload download;
 
-  /** Gets a permit for each message, and for the end. */
+  /** Released for each received message, and when the download finishes. */
   private final Semaphore activity = new Semaphore(0);
 
   private volatile boolean receiving;
@@ -73,13 +75,13 @@ final class BackupSave implements SnapshotDownload.Progress {
   }
 
   /**
-   * Saves a snapshot.
+   * Saves a backup.
    *
    * @param file an absolute path
-   * @param err takes the progress
-   * @param silence how long the member may pause once it has begun to send
-   * @param makeRoom gets the size in bytes before anything is written, on another thread
-   * @throws StartException when there is no complete snapshot; no file is left behind
+   * @param err receives progress messages
+   * @param silence how long the member may stall once it has started sending
+   * @param makeRoom called on another thread with the size in bytes, before anything is written
+   * @throws StartException if the backup cannot be completed; no file is left behind
    */
   static void run(
       Path file,
@@ -95,8 +97,8 @@ final class BackupSave implements SnapshotDownload.Progress {
     if (!Files.isDirectory(file.getParent())) {
       throw new StartException("snapshot save: " + file.getParent() + ": no such directory");
     }
-    // Nothing limits the time until the first message, because the member may read a large store
-    // for many minutes. Other calls show whether there is a member at all, and still is.
+    // The first message has no timeout, because the member may take many minutes to read a large
+    // store. Status calls check instead that the member is reachable, now and while we wait.
     connection.await(connection.client().cluster().status());
     BackupSave save = new BackupSave(file, connection, err, silence, wait, makeRoom);
     Thread interrupted = new Thread(save::removePart, "remove-part");
@@ -113,7 +115,7 @@ final class BackupSave implements SnapshotDownload.Progress {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
-      // The hook runs already.
+      // The hook is already running.
     }
   }
 
@@ -121,7 +123,7 @@ final class BackupSave implements SnapshotDownload.Progress {
     download.cancel().join();
   }
 
-  /** Returns the size of the file. */
+  /** Downloads the backup and returns its size in bytes. */
   private long store() {
     CompletableFuture<Long> size = download.start();
     var unused = size.whenComplete((bytes, error) -> activity.release());
@@ -153,7 +155,8 @@ final class BackupSave implements SnapshotDownload.Progress {
   }
 
   private void awaitActivity() throws InterruptedException {
-    // Read before the wait: a first message at its very end must not count as the last one.
+    // Read this before waiting. Otherwise a first message that arrives just as the wait ends would
+    // look like a stalled download.
     boolean preparing = !receiving;
     long sliceNs = silence.toNanos() / NOTES;
     for (int waited = 1; !wait.tryAcquire(activity, sliceNs) && !download.isWriting(); waited++) {
@@ -167,7 +170,7 @@ final class BackupSave implements SnapshotDownload.Progress {
     }
   }
 
-  /** Whether the member answers another call, be it with a refusal. */
+  /** Returns whether the member responds to a status call, even if only with an error. */
   private boolean responds() {
     try {
       BlockingClient.await(

@@ -13,11 +13,12 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * The member from which a backup is taken. Neither etcd nor a backup's messages tell whether the
- * member was up to date. A linearizable read on it just before does, and makes it so.
+ * The member from which a backup is taken. Neither etcd nor the snapshot stream reports whether the
+ * member was up to date. A linearizable read on the member just beforehand both confirms and
+ * ensures that it is.
  *
- * @param revision the backup has at least this one
- * @param upToDate whether it has every write that was acknowledged before it was chosen
+ * @param revision a lower bound on the backup's revision
+ * @param upToDate whether the member has every write that was acknowledged before it was chosen
  */
 record BackupSource(String endpoint, long clusterId, long revision, boolean upToDate) {
 
@@ -30,7 +31,7 @@ record BackupSource(String endpoint, long clusterId, long revision, boolean upTo
   /**
    * Returns the first endpoint that is up to date, or else the one with the highest revision.
    *
-   * @throws io.mooring.base.StartException if none answers
+   * @throws io.mooring.base.StartException if no endpoint responds
    */
   static BackupSource choose(RemoteCluster cluster) {
     BackupSource best = null;

@@ -30,7 +30,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring snapshot restore}. */
+/** The {@code mooring snapshot restore} command. */
 @CommandLine.Command(
     name = "restore",
     description = {
@@ -122,7 +122,7 @@ final class RestoreCommand implements Command {
               + " --bump-revision")
   private boolean markCompacted;
 
-  /** A flag of etcdutl for a part that Mooring does not have. */
+  /** Accepted for etcdutl compatibility. It does not apply to Mooring. */
   @Option(names = "--initial-memory-map-size", hidden = true)
   private @Nullable String mapSize;
 
@@ -189,7 +189,10 @@ final class RestoreCommand implements Command {
     return 0;
   }
 
-  /** A configuration file may well have options for all engines, so only flags are named. */
+  /**
+   * Reports options for other engines, but only if they were given as flags. A configuration file
+   * may legitimately contain options for all engines.
+   */
   private void noteOptionsOfOtherEngines(NodeConfig config, Invocation invocation) {
     if (engineOptions.isEmpty()) {
       return;
@@ -222,7 +225,7 @@ final class RestoreCommand implements Command {
     return new Revisions(added, markCompacted);
   }
 
-  /** Reads the flags that the new member has in common with the server. */
+  /** Builds the restored member's configuration from the options that are also server flags. */
   private NodeConfig member(Map<String, String> environment) {
     Map<String, String> flags = new HashMap<>();
     BiConsumer<String, @Nullable String> set =
@@ -273,7 +276,7 @@ final class RestoreCommand implements Command {
     }
   }
 
-  /** Prints the number of loaded changes once a second. */
+  /** Returns a callback that prints the number of loaded changes once per second. */
   private static LongConsumer progress(PrintStream err) {
     long[] printedNs = {System.nanoTime()};
     return changes -> {

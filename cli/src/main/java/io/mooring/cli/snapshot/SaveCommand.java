@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring snapshot save}. */
+/** The {@code mooring snapshot save} command. */
 @CommandLine.Command(
     name = "save",
     description = {
@@ -36,7 +36,10 @@ import picocli.CommandLine.Parameters;
     })
 final class SaveCommand implements Command {
 
-  /** How long the member may pause once it has begun to send. Until then it must only respond. */
+  /**
+   * How long the member may stall once it has started sending. Before that, it only has to respond
+   * to status calls.
+   */
   private static final Duration SILENCE = Duration.ofMinutes(2);
 
   @Parameters(
@@ -109,7 +112,7 @@ final class SaveCommand implements Command {
           BackupSave.Wait.REAL,
           makeRoom);
     }
-    // A balancer may have led the download to another member than the one that was chosen.
+    // A load balancer may have routed the download to a different member than the chosen one.
     boolean lagging = intoDirectory && verify(file).revision() < source.revision();
     if (!source.upToDate() || lagging) {
       invocation
@@ -123,7 +126,10 @@ final class SaveCommand implements Command {
     return 0;
   }
 
-  /** Reads the file back. One that is damaged must not count among the backups later. */
+  /**
+   * Verifies the saved file. A corrupt file is renamed, so that it does not count as a backup
+   * later.
+   */
   private static BackupStatus verify(Path file) {
     try {
       BackupFile.checkHash(file, BackupFile.digest(file));
@@ -135,15 +141,15 @@ final class SaveCommand implements Command {
     }
   }
 
-  /** Deletes old backups for a new one, and tells the user. */
+  /** Deletes old backups in favor of a new one, and reports each deletion. */
   private record Rotation(
       BackupDirectory directory, Retention retention, long minFreePercent, Invocation invocation) {
 
     /**
-     * Runs before the new backup is written.
+     * Frees disk space before the new backup is written.
      *
-     * @param upToDate a backup that may be old displaces none
-     * @throws StartException if it cannot fit; nothing is deleted then
+     * @param upToDate false if the new backup may be stale, in which case nothing is deleted for it
+     * @throws StartException if the backup cannot fit, in which case nothing is deleted
      */
     void makeRoom(long fileBytes, boolean upToDate) {
       try {
@@ -184,17 +190,17 @@ final class SaveCommand implements Command {
       try {
         disk = Files.getFileStore(directory.path());
       } catch (IOException e) {
-        return 0; // as in a chroot, where Java finds no mount point; the backup may well fit
+        return 0; // Java finds no mount point in a chroot, for example; the backup may still fit
       }
       if (disk.getTotalSpace() == 0) {
-        return 0; // some network file systems tell no sizes
+        return 0; // some network file systems report no sizes
       }
-      long overheadBytes = fileBytes / 100; // the hash, and the file system's own blocks
+      long overheadBytes = fileBytes / 100; // for the hash and file system metadata
       long reservedBytes = disk.getTotalSpace() / 100 * minFreePercent;
       return fileBytes + overheadBytes + reservedBytes - disk.getUsableSpace();
     }
 
-    /** Runs when the new backup is saved and verified. */
+    /** Applies the retention policy, after the new backup has been saved and verified. */
     void prune() {
       try {
         delete(directory.surplus(retention));

@@ -3,8 +3,8 @@ package io.mooring.cli.snapshot;
 import picocli.CommandLine;
 
 /**
- * The group {@code mooring snapshot}. Its commands work with the snapshot files of etcd, and their
- * flags and output are those of etcd's tools, so that scripts for backups go on unchanged.
+ * The {@code mooring snapshot} commands. They support etcd's snapshot files, and their flags and
+ * output match etcd's tools, so existing backup scripts keep working.
  */
 @CommandLine.Command(
     name = "snapshot",

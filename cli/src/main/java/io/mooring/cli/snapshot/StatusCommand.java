@@ -14,7 +14,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring snapshot status}. */
+/** The {@code mooring snapshot status} command. */
 @CommandLine.Command(
     name = "status",
     description = "Verify a backup, and show its hash, revision, key count, size and version.")

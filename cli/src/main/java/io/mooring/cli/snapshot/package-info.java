@@ -1,6 +1,6 @@
 /**
- * {@code mooring snapshot}, which saves, checks and restores backups. Internal: not a supported
- * API.
+ * The {@code mooring snapshot} commands, which save, verify and restore backups. Start with {@link
+ * io.mooring.cli.snapshot.SaveCommand}. Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.cli.snapshot;
