@@ -51,7 +51,7 @@ public final class MemberHttp {
       Duration timeout,
       Consumer<String> onSkip)
       throws IOException {
-    // For the JDK, 0 is no timeout at all.
+    // The JDK treats 0 as an infinite timeout.
     int timeoutMs = (int) Math.max(1, Math.min(Integer.MAX_VALUE, timeout.toMillis()));
     IOException failure = new IOException("this API is not available over a Unix socket");
     String failed = null;

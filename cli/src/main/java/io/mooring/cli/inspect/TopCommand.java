@@ -15,7 +15,7 @@ import java.util.Locale;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** The command {@code mooring top}. */
+/** The {@code mooring top} command. */
 @CommandLine.Command(
     name = "top",
     description = {
