@@ -35,6 +35,10 @@ import org.jspecify.annotations.Nullable;
  * Runs the startup checks on the files that the settings refer to, without modifying any file or
  * opening any port. Blocks.
  *
+ * <p>It detects, for example, a private key that does not match its certificate, member files that
+ * are owned by root, and data written by etcd or by a newer release. While the member is stopped,
+ * it also detects a store that is too large to convert to the {@code memory} engine.
+ *
  * @param refusals receives each reason why startup would fail
  * @param doubts receives possible problems that cannot be confirmed here
  */

@@ -30,6 +30,9 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 /**
  * Reads the configuration file: up to 1 MiB of YAML or JSON, with flag names as keys. etcd ignores
  * unknown keys, so working etcd files may contain them; each one produces a warning.
+ *
+ * <p>The warning suggests a setting if the key differs from it by a typo, underscores, camel case
+ * or wrong nesting. A key that only defines a YAML anchor produces just a note.
  */
 final class ConfigFile {
 

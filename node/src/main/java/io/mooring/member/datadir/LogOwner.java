@@ -27,6 +27,11 @@ import org.jspecify.annotations.Nullable;
  *   lock-changed-ns=1767225600000000000    the ctime of LOG-LOCK; 0 or absent if unknown
  * </pre>
  *
+ * <p>The owner may always use the log, even after it was renamed, or moved or restored together
+ * with the log. Any other directory is rejected while the owner still links to the log, and so is a
+ * copy whose user cannot access the owner. If the owner is gone or not visible, a copy may start or
+ * be verified unless the log is in use, but may not be recovered until it has started once.
+ *
  * @param lockChangedNs distinguishes a log that stayed in place from one that was restored into its
  *     directory: no member writes to the lock file, and no tool can restore a ctime
  */

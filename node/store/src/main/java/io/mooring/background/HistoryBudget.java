@@ -31,6 +31,11 @@ import java.util.function.Supplier;
  * which a backup or a slow watcher can delay. The step and the margin are both fractions of the
  * budget, so a store that is nearly full of live data still retains recent history.
  *
+ * <p>A step is 1/8 of the budget. The margin is the largest of 1/8 of the budget for normal writes,
+ * 64 MiB for a sudden burst (at most a quarter of the budget), and the last minute's puts for a
+ * sustained high rate (at most half). A burst that fills the margin between two checks still raises
+ * NOSPACE, which the next compaction clears.
+ *
  * <p>History is compacted only to make room for writes: after a put, or to clear NOSPACE. An
  * accidental delete can therefore still be reverted.
  *

@@ -14,6 +14,9 @@ import org.slf4j.LoggerFactory;
  * <p>With space-based compaction, the delay is also limited by space. A pin is broken once writes
  * have used three quarters of the space that the member had left when a compaction passed that pin.
  * A store that is already full keeps its pins, because otherwise no backup of it could complete.
+ *
+ * <p>Raft snapshots, verification and defragmentation release history as they go. They finish if
+ * they can read the live data in that time, and can read history faster than it is written.
  */
 public final class PinExpiry {
 

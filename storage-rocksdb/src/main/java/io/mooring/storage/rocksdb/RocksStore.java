@@ -36,6 +36,9 @@ import org.rocksdb.WriteBatch;
  * this store requested. {@link Flusher} notes the newest commit, flushes all column families
  * atomically, and then reports that commit. RocksDB may also flush automatically. Those flushes are
  * atomic too, so a crash may preserve more commits than were reported.
+ *
+ * <p>Reads cost more than in LMDB. A get that misses the caches verifies and decompresses a whole 4
+ * KiB block, and a range scan calls native code for every row.
  */
 final class RocksStore implements OrderedStore {
 

@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
  * the version it replaces. A hit saves the apply thread an overlay search and a store read, which
  * together cost as much as the rest of a put.
  *
+ * <p>An entry takes the key's length plus about 50 bytes. By default, the cache gets 1/128 of a
+ * heap of up to 1 GiB, and 64 MiB of a 4 GiB heap, which is enough for a million 16-byte keys.
+ *
  * <p>The cache is a hash table that packs each bucket's entries into a single array. A lookup
  * therefore causes about two CPU cache misses, and an overwrite creates no garbage. A bucket grows
  * up to {@link #MAX_BUCKET_BYTES}, and then evicts its oldest entries.
