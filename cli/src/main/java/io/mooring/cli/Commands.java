@@ -22,6 +22,7 @@ import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.Parser;
 import io.mooring.cli.command.UsageException;
 import io.mooring.cli.importing.ImportCommand;
+import io.mooring.cli.inspect.DuCommand;
 import io.mooring.cli.inspect.HealthCommand;
 import io.mooring.cli.inspect.StatusCommand;
 import io.mooring.cli.inspect.TopCommand;
@@ -110,7 +111,10 @@ public final class Commands {
                   "Show cluster status; check a member's health",
                   StatusCommand.class,
                   HealthCommand.class),
-              new Line("Show the busiest clients", TopCommand.class),
+              new Line(
+                  "Show the busiest clients; the largest prefixes",
+                  TopCommand.class,
+                  DuCommand.class),
               new Line("Bootstrap a new cluster", InitCommand.class),
               new Line(
                   "Manage cluster membership; transfer leadership",

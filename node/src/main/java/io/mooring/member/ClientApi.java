@@ -259,7 +259,7 @@ final class ClientApi {
                 registry.handlers(
                     loop, access, readers, clusterParts().heldLeases(), grpc.calls()));
     catalogueRoutes.addTo(router);
-    Diagnostics diagnostics = new Diagnostics(consensus, this::clusterParts);
+    Diagnostics diagnostics = new Diagnostics(consensus, own.access(), readers, this::clusterParts);
     diagnostics.addTo(router, registry.pipeline(loop, own));
     if (http.console()) {
       DnsRoutes names = new DnsRoutes(dns, catalogue, access);

@@ -67,6 +67,7 @@ public class ConsoleAccessTest {
           // Keys and leases. Lists leave out what a user may not read; the tests of the routes show
           // it.
           new Row("POST keys/tree", Who.USER, ""),
+          new Row("POST usage", Who.USER, ""),
           new Row("POST keys/summary", Who.USER, ""),
           new Row("POST keys/search", Who.USER, ""),
           new Row("POST keys/changes", Who.USER, ""),

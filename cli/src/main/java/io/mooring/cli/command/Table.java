@@ -18,10 +18,15 @@ public final class Table {
 
   /** Adds a row. An empty cell shows a dash, and so do those that are missing at its end. */
   public void add(List<String> cells) {
+    addEscaped(cells.stream().map(SafeText::of).toList());
+  }
+
+  /** Like {@link #add}, for cells that are already safe to print, such as escaped binary keys. */
+  public void addEscaped(List<String> cells) {
     List<String> row = new ArrayList<>();
     for (int at = 0; at < rows.get(0).size(); at++) {
       boolean empty = at >= cells.size() || cells.get(at).isEmpty();
-      row.add(empty ? "-" : SafeText.of(cells.get(at)));
+      row.add(empty ? "-" : cells.get(at));
     }
     rows.add(row);
   }

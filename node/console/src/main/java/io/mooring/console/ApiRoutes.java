@@ -23,7 +23,7 @@ class ApiRoutes extends JsonApi {
   static final String PREFIX = Console.PATH + "api/";
 
   /** Fits two base64-encoded keys of the default maximum size. */
-  private static final int MAX_BODY_BYTES = 4 << 20;
+  static final int MAX_BODY_BYTES = 4 << 20;
 
   private final String prefix;
 

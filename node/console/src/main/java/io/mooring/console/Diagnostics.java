@@ -3,9 +3,12 @@ package io.mooring.console;
 import io.mooring.api.error.WireError;
 import io.mooring.machine.auth.Access.Need;
 import io.mooring.raft.Consensus;
+import io.mooring.read.ReaderPool;
 import io.mooring.registry.web.HttpErrors;
 import io.mooring.registry.web.HttpPipeline;
 import io.mooring.registry.web.Login;
+import io.mooring.service.call.AccessControl;
+import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.Router;
@@ -21,11 +24,17 @@ public final class Diagnostics {
   private static final String PREFIX = "/diagnostics/";
 
   private final Consensus consensus;
+  private final ReadableKeys.Source keys;
   private final Supplier<ClusterParts> cluster;
 
   /** Creates the routes; {@code cluster} is not called before the first request. */
-  public Diagnostics(Consensus consensus, Supplier<ClusterParts> cluster) {
+  public Diagnostics(
+      Consensus consensus,
+      AccessControl access,
+      ReaderPool readers,
+      Supplier<ClusterParts> cluster) {
     this.consensus = consensus;
+    this.keys = new ReadableKeys.Source(access, readers);
     this.cluster = cluster;
   }
 
@@ -49,6 +58,9 @@ public final class Diagnostics {
   }
 
   void addTo(ApiRoutes api) {
+    api.add("POST", "usage", call -> Future.succeededFuture(UsageStream.open(keys, call)))
+        .body(ApiRoutes.MAX_BODY_BYTES)
+        .needs(Need.USER);
     api.post(
         "clients",
         Need.ROOT,

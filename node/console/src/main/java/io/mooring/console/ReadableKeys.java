@@ -110,7 +110,11 @@ final class ReadableKeys {
    * continue.
    */
   boolean outOfTime() {
-    return clock.nowNs() - beganNs > SLICE_NS;
+    return elapsedNs() > SLICE_NS;
+  }
+
+  long elapsedNs() {
+    return clock.nowNs() - beganNs;
   }
 
   /**

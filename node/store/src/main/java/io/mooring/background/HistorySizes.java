@@ -23,7 +23,7 @@ import java.util.TreeMap;
  * a leader change. {@link #read} runs on a reader thread; everything else is confined to one event
  * loop.
  */
-final class HistorySizes {
+public final class HistorySizes {
 
   /** The store size divided by this is the spacing between running totals. */
   private static final int PARTS = 1_024;
@@ -98,7 +98,7 @@ final class HistorySizes {
    * Returns the size of the version that a change replaces, plus the size of the tombstone if the
    * change is a delete.
    */
-  private static long replacedBytes(Snapshot snapshot, ChangeCursor change) {
+  public static long replacedBytes(Snapshot snapshot, ChangeCursor change) {
     if (!change.tombstone() && change.version() == 1) {
       return 0;
     }

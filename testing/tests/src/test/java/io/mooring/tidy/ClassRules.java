@@ -76,7 +76,7 @@ final class ClassRules {
                   + " .catalogue.Dependents .raft.LogPreview"
                   // They read through ReadableKeys, which exists on reader threads only.
                   + " .console.ReadableKeys .console.KeyTree .console.KeySearch .console.KeyHistory"
-                  + " .console.LeasedKeys .console.LockQueues"),
+                  + " .console.KeyUsage .console.LeasedKeys .console.LockQueues"),
           Rule.never(
               "an engine needs neither protobuf nor Vert.x",
               ".api.storage.. .storage..",

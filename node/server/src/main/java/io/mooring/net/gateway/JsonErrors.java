@@ -33,7 +33,7 @@ public final class JsonErrors {
   }
 
   /** Returns an error as one line of a response stream. */
-  static Buffer ofStream(WireError error) {
+  public static Buffer ofStream(WireError error) {
     return new JsonObject().put("error", status(error)).toBuffer().appendByte((byte) '\n');
   }
 

@@ -46,6 +46,29 @@ class KeysIT {
   }
 
   @Test
+  void aScanShowsWhatUsesTheSpaceAndCanBeCanceled(Browser browser, ConsoleCluster cluster) {
+    put(cluster, "space/many/1", "1");
+    put(cluster, "space/many/2", "2");
+    put(cluster, "space/<img src=x>/a", "x".repeat(340 << 10));
+    put(cluster, "space/<img src=x>/a", "x".repeat(120 << 10));
+    browser.open(cluster.url(0), "keys?prefix=space/");
+    browser.holdResponses("usage");
+    browser.press("Measure");
+    browser.awaitText("mc-key-usage", "Scanning");
+    browser.awaitHeldResponse();
+    browser.press("Cancel scan");
+    browser.releaseResponses();
+    browser.awaitText("mc-key-usage", "Find out which");
+
+    browser.press("Measure");
+    browser.awaitText("mc-key-usage tbody tr:first-child", "<img src=x>/", "120", "340");
+    browser.awaitText("mc-key-usage", "Total keys: 3");
+    browser.checkAccessibility();
+    browser.click("mc-key-usage tbody tr:last-child a");
+    browser.awaitText(".place", "many/", "2 keys");
+  }
+
+  @Test
   void markupAndBinaryBytesAreShownAsTextAndEditedWhole(Browser browser, ConsoleCluster cluster) {
     String key = "odd//<img src=x>\377\0";
     put(cluster, key, "\377\0<b>");

@@ -25,7 +25,7 @@ export async function lines(path, { params, signal, onLine, onOpen, onError }) {
     try {
       const response = await send('GET', path, { params, signal: ended });
       onOpen?.();
-      await read(response, onLine);
+      await readLines(response, onLine);
     } catch (error) {
       if (error instanceof ApiError) {
         onError?.(error);
@@ -44,7 +44,7 @@ export async function lines(path, { params, signal, onLine, onOpen, onError }) {
  * @param {Response} response
  * @param {(line: any) => void} onLine
  */
-async function read(response, onLine) {
+export async function readLines(response, onLine) {
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   for (;;) {

@@ -9,6 +9,7 @@ import './changes.js';
 import './list.js';
 import { breadcrumbs, keyView } from './names.js';
 import { removeAll } from './store.js';
+import './usage.js';
 
 /** @typedef {{count: number, readable: boolean, writable: boolean, revision: string}} Summary */
 
@@ -55,7 +56,7 @@ class Folder extends Element {
         </header>
         <mc-key-list .folder=${prefix} .revision=${revision} .changed=${this.changed}></mc-key-list>
       </section>
-      ${revision ? nothing : html`<mc-changes .folder=${prefix}></mc-changes>`}
+      ${revision ? nothing : html`<mc-key-usage .folder=${prefix}></mc-key-usage><mc-changes .folder=${prefix}></mc-changes>`}
     </div>`;
   }
 

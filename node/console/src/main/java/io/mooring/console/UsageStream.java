@@ -1,0 +1,58 @@
+package io.mooring.console;
+
+import io.mooring.net.gateway.JsonErrors;
+import io.mooring.net.grpc.StatusMapper;
+import io.mooring.registry.web.ApiCall;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.service.call.CallContext;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Streams a {@link KeyUsage} scan as one line of JSON per step. The next step runs only after the
+ * previous line has been written, so the scan stops when the client disconnects. Each step checks
+ * the user's permissions again. Confined to the client loop.
+ */
+final class UsageStream implements HttpReply.Pages {
+
+  private static final int DEFAULT_LIMIT = 20;
+  private static final long LOGIN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(15);
+
+  private final ReadableKeys.Source source;
+  private final CallContext call;
+  private final KeyUsage usage;
+  private boolean ended;
+
+  private UsageStream(ReadableKeys.Source source, CallContext call, KeyUsage usage) {
+    this.source = source;
+    this.call = call;
+    this.usage = usage;
+  }
+
+  static HttpReply open(ReadableKeys.Source source, ApiCall call) {
+    int limit = (int) call.arguments().number("limit", 1, KeyUsage.MAX_LIMIT, DEFAULT_LIMIT);
+    KeyUsage usage = new KeyUsage(call.arguments().bytes("prefix"), limit);
+    call.exchange().reserve(KeyUsage.HEAP_BYTES);
+    return HttpReply.of(200, "application/x-ndjson", List.of())
+        .with("X-Accel-Buffering", "no")
+        .followedBy(new UsageStream(source, call.context(), usage));
+  }
+
+  @Override
+  public Future<byte @Nullable []> next() {
+    if (ended) {
+      return Future.succeededFuture();
+    }
+    // The scan may outlast the request's own deadline.
+    CallContext step = call.derive(call.loop().nowNs() + LOGIN_TIMEOUT_NS, call.credentials());
+    return source
+        .read(step, usage::step)
+        .andThen(line -> ended = line.failed() || !line.result().containsKey("progress"))
+        .map(line -> line.toBuffer().appendByte((byte) '\n'))
+        .otherwise(cause -> JsonErrors.ofStream(StatusMapper.errorOf(cause, "a usage scan")))
+        .map(Buffer::getBytes);
+  }
+}
