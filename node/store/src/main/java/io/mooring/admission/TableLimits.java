@@ -37,7 +37,10 @@ public final class TableLimits {
 
   private static final Logger LOG = LoggerFactory.getLogger(TableLimits.class);
 
-  /** Heap per lease: its table entry, and the leader's deadline and expiry guard state. */
+  /**
+   * Heap per lease: its table entry, its cached permission check, and the leader's deadline and
+   * expiry guard state.
+   */
   static final long LEASE_BYTES = 256;
 
   private static final int URL_OVERHEAD_BYTES = 48;

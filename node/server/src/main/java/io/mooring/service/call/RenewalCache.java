@@ -12,28 +12,26 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * Remembers, for each lease, the permissions that last allowed writing all of its keys, so that a
  * renewal need not read the keys from storage. Thread-safe.
  *
- * <p>The entry of an existing lease is never evicted. Instead, each insertion checks the next few
- * entries in rotation and drops those of revoked leases, which keeps the size below twice the
- * highest number of leases. An entry takes about 120 bytes of heap.
+ * <p>The key is the {@link Lease} itself, which changes when a key is attached or its ID is reused.
+ * The lease table already holds that object, so an entry adds only about 50 bytes, which fit in the
+ * heap that {@code TableLimits} charges per lease.
+ *
+ * <p>The entry of a current lease is never evicted. Instead, each insertion checks the next few
+ * entries in rotation and drops those whose lease has changed or been revoked.
  */
 public final class RenewalCache {
 
-  private static final int SWEEP_ENTRIES = 3;
+  /** Keeps the outdated entries, which retain their leases, to about 1/8 of all. */
+  private static final int SWEEP_ENTRIES = 8;
 
-  private record Entry(long grantIndex, long keysVersion, Object permissions) {}
-
-  private final Map<Long, Entry> entries = new ConcurrentHashMap<>();
+  private final Map<Lease, Object> entries = new ConcurrentHashMap<>();
 
   /** Contains each key of {@link #entries} once. */
-  private final Queue<Long> sweepOrder = new ConcurrentLinkedQueue<>();
+  private final Queue<Lease> sweepOrder = new ConcurrentLinkedQueue<>();
 
-  /** Returns whether these permissions have passed the check for this version of the keys. */
+  /** Returns whether these permissions have passed the check for this version of the lease. */
   boolean contains(Lease lease, Object permissions) {
-    Entry entry = entries.get(lease.id());
-    return entry != null
-        && entry.grantIndex == lease.grantIndex()
-        && entry.keysVersion == lease.keysVersion()
-        && entry.permissions.equals(permissions);
+    return permissions.equals(entries.get(lease));
   }
 
   /**
@@ -43,17 +41,17 @@ public final class RenewalCache {
    * @param permissions the {@link Authorizer#permissionsToken} in the same view
    * @param existing the leases in the latest view
    */
+  @SuppressWarnings("ReferenceEquality") // After a restore, an equal lease is a redundant copy.
   void add(Lease lease, Object permissions, LeaseTable existing) {
-    Long id = lease.id(); // One boxed value for both collections.
-    if (entries.put(id, new Entry(lease.grantIndex(), lease.keysVersion(), permissions)) == null) {
-      sweepOrder.add(id);
+    if (entries.put(lease, permissions) == null) {
+      sweepOrder.add(lease);
     }
     for (int i = 0; i < SWEEP_ENTRIES; i++) {
-      Long next = sweepOrder.poll();
+      Lease next = sweepOrder.poll();
       if (next == null) {
         return;
       }
-      if (existing.contains(next)) {
+      if (existing.get(next.id()) == next) {
         sweepOrder.add(next);
       } else {
         entries.remove(next);

@@ -18,6 +18,7 @@ import io.mooring.machine.lease.LeaseTable;
 import io.mooring.read.LeaseReader;
 import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -154,6 +155,50 @@ class RenewalPermissionTest {
     for (long id = 1; id < live; id++) {
       assertThat(cache.contains(new Lease(id, 60, 0, id), "permissions")).isTrue();
     }
+  }
+
+  @Test
+  void theCacheDropsEarlierVersionsOfALease() {
+    LeaseTable.Editor leases = LeaseTable.EMPTY.edit();
+    Lease lease = new Lease(LEASE, 60, 0, 1);
+    for (int i = 0; i < 100; i++) {
+      lease = lease.withKeyAttached();
+      leases.put(lease);
+      cache.add(lease, "permissions", leases.freeze());
+    }
+
+    assertThat(cache.size()).isOne();
+    assertThat(cache.contains(lease, "permissions")).isTrue();
+  }
+
+  /** The lease limit allows 256 bytes per lease, of which a leader needs about 200 elsewhere. */
+  @Test
+  void anEntryFitsInTheHeapThatIsChargedPerLease() {
+    int count = 100_000;
+    LeaseTable.Editor editor = LeaseTable.EMPTY.edit();
+    for (long id = 1; id <= count; id++) {
+      editor.put(new Lease(id, 60, 0, id));
+    }
+    LeaseTable leases = editor.freeze();
+
+    long before = usedHeap();
+    for (long id = 1; id <= count; id++) {
+      cache.add(leases.get(id), "permissions", leases);
+    }
+    long bytesPerEntry = (usedHeap() - before) / count;
+
+    assertThat(cache.size()).isEqualTo(leases.size());
+    assertThat(bytesPerEntry).isLessThan(80); // 67 without compact object headers
+  }
+
+  /** The serial collector leaves dead objects in place, except in each fourth full collection. */
+  private static long usedHeap() {
+    long least = Long.MAX_VALUE;
+    for (int i = 0; i < 4; i++) {
+      System.gc();
+      least = Math.min(least, ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
+    }
+    return least;
   }
 
   private WireError renew(String user) {
