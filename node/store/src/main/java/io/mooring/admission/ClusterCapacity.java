@@ -130,9 +130,9 @@ public final class ClusterCapacity {
     }
 
     /**
-     * Schedules the release after the command's proposal has completed. It waits for the commit
-     * index, because a proposal that timed out may be committed, or for the view's applied index,
-     * because the view may be ahead of the status.
+     * Schedules the release after the command's proposal has completed. The release waits for the
+     * higher of the commit index and the view's applied index, because a proposal that timed out
+     * may be committed, and the view may be ahead of the status.
      */
     void endAfterProposal(Consensus consensus) {
       endAt(Math.max(consensus.status().commitIndex(), consensus.view().appliedIndex()));

@@ -199,8 +199,9 @@ public final class DiskSpace extends Periodic {
   }
 
   /**
-   * Whether the disk is {@linkplain #isNearlyFull nearly full} and all members must therefore
-   * reject writes. Any thread; never blocks.
+   * Whether all members must reject writes because this member's disk is {@linkplain #isNearlyFull
+   * nearly full}. False for a learner, and while the store is being replaced. Any thread; never
+   * blocks.
    */
   public boolean isFull() {
     return full;

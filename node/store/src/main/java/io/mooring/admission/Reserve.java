@@ -55,7 +55,7 @@ public final class Reserve {
     REMOVAL
   }
 
-  /** The store may grow by the size at which it was first found full, divided by this. */
+  /** The reserve is 1/{@code STORE_PART} of the store's size when it was first found full. */
   private static final int STORE_PART = 16;
 
   private static final long MIN_BYTES = 1 << 20;

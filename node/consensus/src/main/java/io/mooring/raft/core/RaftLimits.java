@@ -51,9 +51,9 @@ public record RaftLimits(
           4_096);
 
   /**
-   * A leader retains this many times more entries from the start of a snapshot transfer until the
-   * member has caught up. Otherwise the entries that follow a slow snapshot could be gone before it
-   * is installed, so the member would need another snapshot and never catch up.
+   * The factor by which a leader increases its retention from the start of a snapshot transfer
+   * until the member has caught up. Otherwise the entries that follow a slow snapshot could be gone
+   * before it is installed, so the member would need another snapshot and never catch up.
    */
   private static final int SNAPSHOT_RETENTION_FACTOR = 8;
 
