@@ -49,8 +49,8 @@ import org.jspecify.annotations.Nullable;
 final class Claim {
 
   /**
-   * Distinguishes claims on the same session. etcd's key contains only the lease ID, which would
-   * not.
+   * Distinguishes claims on the same session. etcd's key format cannot, because it contains only
+   * the lease ID.
    */
   private static final AtomicLong SEQUENCE = new AtomicLong();
 

@@ -88,10 +88,10 @@ public final class Discovery implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes with {@link #instances} once the first list has arrived. If it
-   * has not, the future fails with {@code UNAVAILABLE} after the client's timeout, or with the
-   * error from the cluster's rejection. The discovery keeps retrying, and this method may be called
-   * again.
+   * Returns a future that completes with {@link #instances} once the first list has arrived. If no
+   * list arrives within the client's timeout, the future fails with {@code UNAVAILABLE}. If the
+   * cluster rejects the watch before the first list, it fails with that error. The discovery keeps
+   * retrying, and this method may be called again.
    */
   public CompletableFuture<List<ServiceInstance>> ready() {
     return instances != null

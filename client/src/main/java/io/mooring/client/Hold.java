@@ -60,9 +60,9 @@ public final class Hold implements AutoCloseable {
   }
 
   /**
-   * Atomically checks that this hold is still valid in the cluster and executes an operation. If it
-   * is not, the future fails with {@code NOT_HELD} and nothing is written. Other failures are the
-   * same as for {@link MooringClient#execute}. The blocking form is {@link
+   * Executes an operation only if this hold is still valid in the cluster, in one atomic step.
+   * Otherwise, the future fails with {@code NOT_HELD} and nothing is written. Other failures are
+   * the same as for {@link MooringClient#execute}. The blocking form is {@link
    * BlockingClient#execute(Hold, Op)}.
    */
   public <R> CompletableFuture<R> execute(Op<R> op) {

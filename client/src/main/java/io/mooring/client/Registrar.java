@@ -118,8 +118,8 @@ final class Registrar {
   }
 
   /**
-   * Reports a rejected change as {@code OUTCOME_UNKNOWN}. The change will be retried, and that is
-   * the only reason that tells the caller a write may still be applied.
+   * Reports a rejected change as {@code OUTCOME_UNKNOWN}, because the change will be retried and no
+   * other {@link Reason} tells the caller that a write may still be applied.
    */
   private static Throwable asPending(Throwable error) {
     if (!(error instanceof MooringException refusal)) {

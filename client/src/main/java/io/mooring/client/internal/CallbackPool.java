@@ -142,8 +142,9 @@ final class CallbackPool implements Executor {
   }
 
   /**
-   * Adds as many workers as are blocked, and at least one. Does nothing if there is already a
-   * running worker for every core.
+   * Adds as many workers as are blocked: at least one, and at most one per queued task. Does
+   * nothing if every core already has a running worker, because more would not help CPU-bound
+   * callbacks.
    */
   private void addWorkers() {
     int blocked = (int) active.stream().filter(Worker::isBlocked).count();

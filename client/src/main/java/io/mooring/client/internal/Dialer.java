@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
 final class Dialer {
 
   /**
-   * The timeout for each connection step, in failover timeouts. It is long because handshakes are
-   * slow on a cold JVM, and other members are tried in the meantime.
+   * The timeout that {@link #within} applies to a connection step, in failover timeouts. It is long
+   * because handshakes are slow on a cold JVM, and other members are tried in the meantime. The TCP
+   * connect itself gets only one failover timeout.
    */
   private static final int HANDSHAKE_FAILOVERS = 4;
 

@@ -299,7 +299,7 @@ final class Members {
     member.lastFailure = Failure.of(member.endpoint, cause, false);
     member.backOff();
     if (!closed) {
-      // With failFast, the CLI command reports the cause itself.
+      // With failFast, the caller reports the cause itself.
       boolean news = first && !settings.failFast;
       LOG.log(
           news ? System.Logger.Level.INFO : System.Logger.Level.DEBUG,
@@ -308,8 +308,8 @@ final class Members {
   }
 
   /**
-   * Records a failure for the outage log, except with failFast, where the CLI command reports the
-   * cause itself.
+   * Records a failure for the outage log, except with failFast, where the caller reports the cause
+   * itself.
    */
   private void noteFailure() {
     if (!settings.failFast) {
