@@ -87,7 +87,10 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
     return " ".repeat(left) + text + " ".repeat(width - text.length() - left);
   }
 
-  /** Formats the size in SI units (powers of 1000), such as {@code 20 kB} or {@code 1.6 MB}. */
+  /**
+   * Formats the size in SI units (powers of 1000), with one decimal below 10, such as {@code 20 kB}
+   * or {@code 1.6 MB}.
+   */
   private String size() {
     String[] units = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
     double value = totalSize;

@@ -15,8 +15,8 @@ import io.mooring.outage.Outages;
 public record GuardSettings(int percent, int minLeases, LeaseKeys keys, Outages outages) {
 
   /**
-   * The {@code minLeases} that a server uses. In a small cluster, the guard therefore defers expiry
-   * only for guarded prefixes.
+   * The {@code minLeases} that a server uses. In a cluster with fewer leases, only a guarded prefix
+   * can count as a lost group.
    */
   public static final int MIN_LEASES = 1_000;
 }

@@ -492,8 +492,8 @@ public final class RangeReader {
 
   /**
    * Reads the key-values that are still missing from the response to an applied write. If the
-   * budget is exhausted, the pin has expired or the data is gone, the client gets {@link
-   * ReplyBuffer#WRITTEN}, because the write itself remains applied.
+   * reader queue is full, the budget is exhausted, the pin has expired or the data is gone, the
+   * client gets {@link ReplyBuffer#WRITTEN}, because the write itself remains applied.
    *
    * @param outcome has deferred reads and their pin, which this method closes
    * @return the encoded response, which the caller owns

@@ -141,9 +141,9 @@ final class StoreCopy implements AutoCloseable {
   }
 
   /**
-   * Runs a step that copies changes. For a large revision, it first makes the source merge its rows
-   * and afterward the copy, because an engine keeps a whole revision on the heap until it has
-   * merged it.
+   * Runs a step that copies changes. An engine keeps a whole revision on the heap until it has
+   * merged it, so for a large revision the source is made to merge before the step, and the copy
+   * after it.
    */
   private boolean readChanges(Predicate<Snapshot> part) {
     if (!atLargeRevision) {

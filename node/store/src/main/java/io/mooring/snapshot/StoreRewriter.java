@@ -66,9 +66,9 @@ public final class StoreRewriter {
    * Replaces the live engine with a copy that has no free pages. Meanwhile, the member keeps
    * serving but rejects Raft snapshots.
    *
-   * @return on failure, an {@link EngineException}, and the store is unchanged. Its kind is {@code
-   *     FULL} if there is no space for the copy, or {@code CLOSED} if a snapshot or another copy is
-   *     in progress
+   * @return a future that may fail with an {@link EngineException}, in which case the store is
+   *     unchanged. The exception's kind is {@code FULL} if there is no space for the copy, or
+   *     {@code CLOSED} if a snapshot or another copy is in progress
    */
   public Future<Void> rewrite(Loop caller) {
     Promise<Void> promise = caller.promise();

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.LongAdder;
 /** Counters and timings for a hub's responses, for metrics. Any thread may read it. */
 public final class WatchMeter {
 
-  /** Returns the number of events written. An event sent to three watchers counts three times. */
+  /** The number of events written. An event sent to three watchers counts three times. */
   public final LongAdder events = new LongAdder();
 
   /** Time to write one batch of events to one watcher. */

@@ -57,8 +57,8 @@ public final class RangeTombstoneEngine implements MvccEngine {
   private long heapBytes;
 
   /**
-   * Starts from the content of an engine that has no open batch. The caller must then replay each
-   * commit to this engine on the base engine, which must never be ahead.
+   * Starts from the content of a base engine that has no open batch. Each commit goes to this
+   * engine first, and the caller must then replay it on the base engine, which must never be ahead.
    */
   public RangeTombstoneEngine(MvccEngine base) {
     this.base = base;
