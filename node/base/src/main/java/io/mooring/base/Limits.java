@@ -219,9 +219,9 @@ public final class Limits {
   public static final int LEADERLESS_SECONDS = 3;
 
   /**
-   * Age of a member's state at which the member is treated as leaderless; at least two election
-   * timeouts are allowed. The sum of this and {@link #LEADERLESS_SECONDS} is less than the minimum
-   * TTL of a Consul session.
+   * Age of a member's state at which the member is treated as leaderless. Two election timeouts
+   * apply instead if that is longer. The sum of this constant and {@link #LEADERLESS_SECONDS} is
+   * less than the minimum TTL of a Consul session.
    */
   public static final int STALE_STATE_SECONDS = 5;
 
@@ -275,8 +275,8 @@ public final class Limits {
   public static final long SNAPSHOT_SEND_RATE_BYTES = 64L << 20;
 
   /**
-   * Maximum writes waiting to enter the Raft log. Beyond this, writes fail with "etcdserver: too
-   * many requests".
+   * Maximum writes waiting for consensus, whether queued or proposed but not yet committed. Beyond
+   * this, writes fail with "etcdserver: too many requests".
    */
   public static final int WAITING_WRITES = 1 << 16;
 
