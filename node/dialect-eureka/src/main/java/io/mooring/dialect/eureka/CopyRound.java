@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   an instance that the servers list is       action
- *   absent here, or has an older document      copy it
+ *   absent here, or newer than the one here    copy it
  *   owned by a peer, in a different state      copy it, if the servers agree on that state
  *   owned by a peer, in the same state         renew its lease
  *   registered here, through any API           none

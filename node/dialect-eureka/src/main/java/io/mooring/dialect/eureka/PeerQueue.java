@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The pending replication work for one Eureka server: the latest change to each instance, and the
  * rest of the current round. Changes are sent first. An instance that came from a peer is never
- * sent back, but an override that is set on it or removed here is.
+ * sent back, but changes made here to its override are.
  *
  * <pre>
  *   when an instance                  it is sent as

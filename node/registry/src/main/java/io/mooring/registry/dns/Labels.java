@@ -31,9 +31,9 @@ final class Labels {
   }
 
   /**
-   * Returns the label with underscores preserved, such as {@code node_exporter}, which is what
-   * Consul users expect. This applies to a name that would be a valid label except for its
-   * underscores, and is in lowercase. For any other name, returns the regular label.
+   * Returns the lowercase label with underscores preserved, such as {@code node_exporter}, which is
+   * what Consul users expect. If the name has no underscore, or would be an invalid label for
+   * another reason, returns the regular label.
    */
   static String withUnderscores(String name) {
     boolean fits = name.length() <= MAX_LENGTH && WITH_UNDERSCORE.matcher(name).matches();
