@@ -50,7 +50,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class HealthChecker implements LeaderTask.Duty {
 
-  /** Once a check is critical, only every third failure is confirmed by another member. */
+  /**
+   * Once a check is critical, another member confirms one in this many of the failures that would
+   * otherwise have no effect.
+   */
   private static final int SECOND_OPINION_EVERY = 3;
 
   /**

@@ -286,9 +286,10 @@ public final class InstanceRegistrar {
     }
 
     /**
-     * The member's own edits are excluded because they react to the catalog, which can be ahead of
-     * a local read. A lagging member is excluded because it could commit a removal and then time
-     * out before revoking the leases.
+     * Returns whether the edit may start with an optimistic attempt. The member's own edits of
+     * existing instances may not, because they react to the catalog, which can be ahead of a local
+     * read. Nor may edits on a lagging member, which could commit a removal and then time out
+     * before revoking the leases.
      */
     private boolean mayBeOptimistic(boolean seemsNew) {
       return (seemsNew || !requester.isMember())
