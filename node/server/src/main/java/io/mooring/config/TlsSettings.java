@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's TLS settings. As in etcd, there is a client side and a peer side, whose flags have the
- * prefix {@code peer-}. The files are not read until the member starts.
+ * A member's TLS settings. As in etcd, there is a client side and a peer side, and the peer side's
+ * flags have the prefix {@code peer-}. The files are not read until the member starts.
  *
  * @param clients the configuration for client and metrics URLs
  * @param peers the configuration for peer URLs and for connections to other members

@@ -203,9 +203,7 @@ public final class ClusterService {
                     context.deadlineNs(),
                     () -> promoteHere(context, request),
                     (leader, leaderId, timeoutNs) ->
-                        context
-                                .isAbandoned() // The client left while the router waited for a
-                                               // leader.
+                        context.isAbandoned() // while waiting for a leader
                             ? Future.failedFuture(EtcdError.REQUEST_CANCELED.exception())
                             : leader.promote(context.loop(), leaderId, caller, request, timeoutNs)))
         .map(response -> proposer.reply(response, 0));

@@ -75,8 +75,7 @@ public final class PrometheusPage implements StatusPages.MetricsPage {
                 ByteArrayOutputStream out = new ByteArrayOutputStream(64 << 10);
                 writer.write(out, registry.scrape());
                 String text = withGoBounds(out.toString(UTF_8), openMetrics);
-                if (!openMetrics) { // OpenMetrics does not allow counters without the _total
-                                    // suffix.
+                if (!openMetrics) { // OpenMetrics counters must end in _total.
                   text = withCounterTypes(text, countersWithoutTotal);
                 }
                 promise.complete(new Page(writer.getContentType(), Buffer.buffer(text)));
