@@ -19,7 +19,7 @@
     </license>
   </licenses>
 
-  <!-- The publisher sets these properties; see "Making a release" in CONTRIBUTING.md. -->
+  <!-- The publisher sets these properties; see "Making a release" in docs/internals/maintenance.md. -->
   <url>${release.url}</url>
   <developers>
     <developer>
@@ -115,6 +115,12 @@
     <unpublished>false</unpublished>
     <maven.deploy.skip>${unpublished}</maven.deploy.skip>
     <japicmp.skip>${unpublished}</japicmp.skip>
+    <maven.source.skip>${unpublished}</maven.source.skip>
+    <maven.javadoc.skip>${unpublished}</maven.javadoc.skip>
+    <!-- The phase that builds the source and Javadoc jars. The launcher and `mvn verify` stop before it. -->
+    <sources.phase>install</sources.phase>
+    <!-- Only the publish profile lints Javadoc, so that a newer JDK's checks cannot fail a user's build. -->
+    <doclint>none</doclint>
     <!-- The licence texts that go into a jar. Only a jar that bundles libraries has any. -->
     <bundled.licenses>none</bundled.licenses>
 
@@ -436,6 +442,73 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>${source-plugin.version}</version>
+        <executions>
+          <execution>
+            <phase>${sources.phase}</phase>
+            <goals>
+              <goal>jar-no-fork</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <version>${javadoc-plugin.version}</version>
+        <configuration>
+          <quiet>true</quiet>
+          <additionalJOptions>
+            <option>-J-XX:TieredStopAtLevel=1</option>
+            <option>-J-XX:+UseSerialGC</option>
+          </additionalJOptions>
+          <use>false</use>
+          <notimestamp>true</notimestamp>
+          <detectOfflineLinks>false</detectOfflineLinks>
+          <sourceFileIncludes>
+            <include>io/mooring/*.java</include>
+            <include>io/mooring/api/storage/*.java</include>
+            <include>io/mooring/api/storage/ordered/*.java</include>
+            <include>io/mooring/api/storage/tck/*.java</include>
+            <include>io/mooring/client/*.java</include>
+            <include>io/mooring/client/grpc/*.java</include>
+            <include>io/mooring/client/spring/*.java</include>
+            <include>io/mooring/client/vertx/*.java</include>
+            <include>io/mooring/testkit/*.java</include>
+            <!-- Of an engine, only its provider is public. -->
+            <include>io/mooring/storage/*/*Provider.java</include>
+          </sourceFileIncludes>
+        </configuration>
+        <executions>
+          <execution>
+            <phase>${sources.phase}</phase>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- A default execution runs first in its phase, so it would miss the two jars above. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-install</id>
+            <phase>none</phase>
+          </execution>
+          <execution>
+            <id>install-with-sources</id>
+            <phase>install</phase>
+            <goals>
+              <goal>install</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
@@ -499,8 +572,14 @@
       </modules>
     </profile>
     <profile>
-      <!-- Jars of sources, and of the Javadoc of the supported packages. -->
+      <!-- Lints the Javadoc, and builds the source and Javadoc jars early enough to be signed. -->
       <id>publish</id>
+      <properties>
+        <sources.phase>package</sources.phase>
+        <!-- "missing" would require a tag for each parameter; PublishedApiTest requires the comments. -->
+        <doclint>all,-missing</doclint>
+        <maven.javadoc.failOnWarnings>true</maven.javadoc.failOnWarnings>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -525,60 +604,6 @@
                     </resource>
                   </resources>
                 </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-source-plugin</artifactId>
-            <version>${source-plugin.version}</version>
-            <configuration>
-              <skipSource>${unpublished}</skipSource>
-            </configuration>
-            <executions>
-              <execution>
-                <goals>
-                  <goal>jar-no-fork</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <version>${javadoc-plugin.version}</version>
-            <configuration>
-              <skip>${unpublished}</skip>
-              <!-- "missing" would want a tag for each parameter; PublishedApiTest wants the comments. -->
-              <doclint>all,-missing</doclint>
-              <failOnWarnings>true</failOnWarnings>
-              <quiet>true</quiet>
-              <additionalJOptions>
-                <option>-J-XX:TieredStopAtLevel=1</option>
-                <option>-J-XX:+UseSerialGC</option>
-              </additionalJOptions>
-              <use>false</use>
-              <notimestamp>true</notimestamp>
-              <detectOfflineLinks>false</detectOfflineLinks>
-              <sourceFileIncludes>
-                <include>io/mooring/*.java</include>
-                <include>io/mooring/api/storage/*.java</include>
-                <include>io/mooring/api/storage/ordered/*.java</include>
-                <include>io/mooring/api/storage/tck/*.java</include>
-                <include>io/mooring/client/*.java</include>
-                <include>io/mooring/client/grpc/*.java</include>
-                <include>io/mooring/client/spring/*.java</include>
-                <include>io/mooring/client/vertx/*.java</include>
-                <include>io/mooring/testkit/*.java</include>
-                <!-- Of an engine, only its provider is public. -->
-                <include>io/mooring/storage/*/*Provider.java</include>
-              </sourceFileIncludes>
-            </configuration>
-            <executions>
-              <execution>
-                <goals>
-                  <goal>jar</goal>
-                </goals>
               </execution>
             </executions>
           </plugin>

@@ -19,7 +19,7 @@
     </license>
   </licenses>
 
-  <!-- The publisher sets these properties; see "Making a release" in CONTRIBUTING.md. -->
+  <!-- The publisher sets these properties; see "Making a release" in docs/internals/maintenance.md. -->
   <url>${release.url}</url>
   <developers>
     <developer>
