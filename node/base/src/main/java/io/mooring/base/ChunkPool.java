@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * A pool of off-heap chunks for large responses. A new heap array would have to be zeroed, copied
  * by the garbage collector while the response is queued, and copied again to the socket.
  * Thread-safe.
+ *
+ * <p>A chunk that a broken connection might still read counts against the pool until it is garbage
+ * collected, because nothing else frees a direct buffer.
  */
 public final class ChunkPool {
 

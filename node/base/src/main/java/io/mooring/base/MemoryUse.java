@@ -8,6 +8,24 @@ import java.util.Locale;
  *
  * <p>docs/internals/memory.md shows this table, and docs/reference/sizing.md the resulting sizes. A
  * test checks both against this enum.
+ *
+ * <p>Every engine also keeps replicated state on the heap, which {@code TableLimits} bounds before
+ * a command is proposed:
+ *
+ * <ul>
+ *   <li>Leases, with their deadlines, expiry guard state and last permission check, take 256 bytes
+ *       each and up to 1/4 of the heap. The {@code memory} engine counts them in {@code store}
+ *       instead. The keys attached to a lease are stored in the engine.
+ *   <li>Users and roles, with their permissions and verified passwords, take up to 1/16 of the
+ *       heap. Each user's merged key ranges are soft references, which the garbage collector drops
+ *       when the heap is short.
+ *   <li>Alarms and peer URLs have fixed limits. The IDs of removed members are unbounded, but each
+ *       takes about 40 bytes and requires two membership changes.
+ * </ul>
+ *
+ * <p>The catalog's limit bounds instances, nodes and overrides. Health check schedules and DNS
+ * records grow with the catalog, but are not charged to it. Consul sessions are keys and leases,
+ * and their number is limited.
  */
 public enum MemoryUse {
 

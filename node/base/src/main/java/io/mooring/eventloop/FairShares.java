@@ -20,6 +20,11 @@ import java.util.function.LongPredicate;
  * (G9).
  *
  * <p>Thread-safe.
+ *
+ * <p>Reads may use 15/16 of the {@code replies} account, and a quarter of a reader's headroom lies
+ * within that part. Calls may exceed the capacity by 1/32, and renewals by 1/16. For resources that
+ * are limited by count, the largest holder's headroom lies above the limit, which allows up to 1/11
+ * more connections and streams, and 1/7 more blocking queries.
  */
 final class FairShares {
 

@@ -33,6 +33,12 @@ import org.jspecify.annotations.Nullable;
  *  orphaned overrides, skipped keys                    1/64 each
  *  vanished services and node history                  1/32 together
  * </pre>
+ *
+ * <p>A single namespace can use the pool plus half of the reserve, which is 25/32 of the limit.
+ * When the change history or the vanished services are full, the oldest entries are dropped. The
+ * departure log first drops entries older than an hour, then the oldest of the service that has the
+ * most. The oldest orphaned overrides are no longer listed but still apply, and additional skipped
+ * keys are not listed.
  */
 public final class CatalogueIndex {
 

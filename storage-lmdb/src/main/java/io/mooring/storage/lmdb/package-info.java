@@ -7,6 +7,11 @@
  * native crashes on use after close. It starts no threads. LMDB syncs every commit, because the
  * flags that would skip the sync are never set.
  *
+ * <p>LMDB caches through the OS page cache and does not compress. It never overwrites pages that
+ * are in use, so a power loss cannot tear them. A truncated {@code data.mdb} is rejected ({@code
+ * FreeList}), and {@code MDB_CORRUPTED} and {@code MDB_PAGE_NOTFOUND} count as corruption ({@code
+ * LmdbErrors}).
+ *
  * <p>This package is internal and is not a supported API.
  */
 @NullMarked

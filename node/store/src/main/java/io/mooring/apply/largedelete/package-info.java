@@ -21,6 +21,24 @@
  * <p>Start with {@link io.mooring.apply.largedelete.LargeDeleteDriver}, which is the upper line of
  * the diagram. {@code LargeDelete} is the lower one.
  *
+ * <p>Other writes wait for the real state machine to catch up if:
+ *
+ * <ul>
+ *   <li>the writes applied during the delete exceed the {@code delete_preview} limit, or
+ *   <li>another large delete arrives when the preview already has 16 range tombstones.
+ * </ul>
+ *
+ * <p>They wait for one or two scans of the keys, which is much faster than deleting them, if:
+ *
+ * <ul>
+ *   <li>a user other than root revokes a lease with that many keys, because each key needs a
+ *       permission check;
+ *   <li>a write reads or deletes a just-deleted range before the engine has dropped its tombstones;
+ *       or
+ *   <li>a transaction writes again after its own large delete, before the engine has counted its
+ *       keys after startup.
+ * </ul>
+ *
  * <p>Internal: not a supported API.
  */
 @NullMarked

@@ -11,6 +11,9 @@ import java.util.function.LongSupplier;
  *
  * <p>May be used on any thread. A warm store's score stays at 0, so its reads write no shared state
  * here. Concurrent updates may be lost, which only shifts the moment of detection.
+ *
+ * <p>While the store is cold, additional threads serve gets ({@code RangeReader}), read ahead of
+ * the apply thread ({@code Prefetcher}), and warm the caches ({@code OrderedStore.preload}).
  */
 final class ColdDetector {
 

@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The target is the compact revision, capped by the lowest pin and by the revision that has been
  * merged into {@code latest}, because startup replays the history above that revision.
+ *
+ * <p>Slices grow with the number of puts in the transaction, so an engine that frees space too
+ * slowly builds a backlog, which throttles writes.
  */
 final class Compactor {
 

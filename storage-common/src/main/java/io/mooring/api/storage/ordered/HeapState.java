@@ -12,6 +12,17 @@ import io.mooring.api.storage.tree.PersistentTree;
  * <p>This order is safe because the apply thread removes a row from the heap only after a store
  * transaction has committed it. A row that is present in both places is identical in both.
  *
+ * <p>The overlay holds a quarter of the keys, between 25,000 and 100,000 rows, subject to a byte
+ * limit. At startup it is rebuilt from the history after the last merged revision, so startup time
+ * depends on that limit and not on the size of the store. Seeds (versions from below the compact
+ * revision, loaded from a Raft snapshot or backup) are not part of the tail, and their values are
+ * always inline.
+ *
+ * <p>To find the version that a put replaces, the apply thread first checks the {@code
+ * MetadataCache}. On a miss, or when it needs the old value, it checks the overlay, the {@code
+ * KeyFilter} and finally the store. A get checks the overlay and the {@code RowCache}, and misses
+ * go to the reader threads in batches.
+ *
  * @param state the engine state as of the newest commit
  * @param overlay the newest change of every key for which {@code latest} may be out of date
  * @param tail the most recent history, which has not been written to the store yet

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * <p>If keys are written in ascending order, a pass could chase them forever, and new changes to
  * the keys behind it would never be merged. A pass that takes too long while old changes are
  * waiting is therefore restarted.
+ *
+ * <p>In RocksDB, merging in key order also makes each flushed file cover a narrow key range, which
+ * keeps compactions small.
  */
 final class Merger {
 

@@ -23,6 +23,10 @@ import java.util.List;
  * because it was either merged or superseded by a change that the writer has processed. Rows are
  * not released in the order in which they were added, so slabs use about twice as much memory as
  * their live rows.
+ *
+ * <p>Direct buffers are freed only by garbage collection, and with {@code -XX:+DisableExplicitGC},
+ * running out of direct memory does not trigger one. Surplus slabs are therefore reused until they
+ * are collected.
  */
 final class SlabAllocator {
 

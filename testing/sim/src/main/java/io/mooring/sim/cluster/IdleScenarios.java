@@ -13,6 +13,10 @@ import java.util.Objects;
 /**
  * Scripted faults for an idle cluster with three voting members. Random faults rarely produce these
  * schedules, and a workload would mask their effects.
+ *
+ * <p>A seed with partitions runs one scenario: an announced index is never committed, announced
+ * entries become durable only after their leader is gone, or a lease runs out while only forwarded
+ * renewals confirm the leader.
  */
 final class IdleScenarios {
 

@@ -25,6 +25,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs one seed from start to finish. First, faults are injected. Then they stop, all requests
  * complete, and the members converge. Finally, the recorded history is checked.
+ *
+ * <p>The final checks require that:
+ *
+ * <ul>
+ *   <li>calls complete, leases expire, members converge and watchers catch up with the committed
+ *       log, each within a simulated minute;
+ *   <li>every response satisfies the guarantees;
+ *   <li>flipping a bit in a copy of each log never silently loses an entry;
+ *   <li>a short lease that one client renews continuously expires only because of a fault;
+ *   <li>{@code NOSPACE} clears, unless the quota is full of data that the leader may not drop;
+ *   <li>no healthy member is marked as corrupt, and {@code CORRUPT} is never raised without cause,
+ *       although members verify their stores and compare states in every run.
+ * </ul>
+ *
+ * <p>Two in five seeds enable the expiry guard and its grace period, and partition a service from
+ * the cluster. After the faults the service stops, and each of its leases must expire on time or
+ * within the guard's limits.
  */
 final class Run {
 

@@ -6,6 +6,21 @@ import java.util.SplittableRandom;
  * The safeguards and operations that only some runs enable, because each can mask other bugs. A
  * full store rejects the writes that would expose them, and a compaction cancels watchers.
  *
+ * <p>Space alarms and disk checks always run. The other features are distributed over the seeds as
+ * follows:
+ *
+ * <ul>
+ *   <li>One in three seeds has a quota of 16 to 64 KiB, which the history soon fills. Three in four
+ *       of those enable space-based compaction.
+ *   <li>One in four compacts history older than 1 to 5 s.
+ *   <li>One in four restarts members gracefully during the faults. A leader transfers leadership
+ *       first.
+ *   <li>In one in two, a removed member exits, and is restarted until it is deleted.
+ *   <li>In one in six, half of the processes act as the previous release, and a restart may upgrade
+ *       or roll back a member. They run the current code, but the network clears the message fields
+ *       that the previous release doesn't know.
+ * </ul>
+ *
  * @param quotaBytes each member's quota; 0 for none
  * @param retentionNs the age at which the leader compacts history; 0 for never
  * @param compactionBySpace whether the leader compacts history that does not fit

@@ -50,6 +50,36 @@
  * <p>Two more kinds of run are in the test sources: {@code DamageRun} also corrupts members, and
  * {@code MembershipRun} bootstraps, joins and replaces them.
  *
+ * <p>On most members, every range delete and every lease expiry or revocation is treated as a large
+ * delete. A run injects these faults:
+ *
+ * <ul>
+ *   <li>Members: Kills, power loss, pauses, partitions and replacement
+ *   <li>Messages: Loss, duplication and delay, and the loss of all appends, acknowledgements or
+ *       heartbeat responses for up to 2 s
+ *   <li>Raft log disks: Stalls of up to a minute, slowness, running out of space, failures, and
+ *       loss of unsynced data
+ *   <li>Engine disks: Stalls and failures
+ *   <li>Clocks: A different origin and drift for each process. There is no wall clock, so its jumps
+ *       are tested with real processes.
+ *   <li>Rare timings: A crash right after a vote, a duplicate Raft snapshot, a late expiry from a
+ *       former leader, a leadership transfer while long leases are renewed, and a delete on a
+ *       lagging member whose heap is too small for it
+ * </ul>
+ *
+ * <p>These components are not simulated:
+ *
+ * <ul>
+ *   <li>LMDB and RocksDB, which are native code. The MVCC layer above them runs on an in-memory
+ *       store. That store is never cold, so nothing is prefetched.
+ *   <li>Connections, TLS, gRPC, and clients' fair shares and borrowed memory. Tests with real
+ *       processes cover them.
+ *   <li>The registry, including its use of a full store's {@code Reserve}. {@code RegistryModelIT},
+ *       {@code EveryRouteIT} and {@code RegistryYearIT} cover it.
+ *   <li>Data directory files, conversion, defragmentation, metrics, and the reports from {@code
+ *       BackgroundTasks} and {@code DamageWatch}. Whole-member tests cover them.
+ * </ul>
+ *
  * <p>Internal: not a supported API.
  */
 @NullMarked

@@ -18,6 +18,11 @@ import java.util.SplittableRandom;
  * A {@link Run} that corrupts one member at a time, in addition to all the other faults. The
  * corruption must be detected and repaired, after which the run ends with the usual checks. Only
  * the responses and state of a process with a {@link Flaw} are exempt from those checks.
+ *
+ * <p>Rows disappear or go stale, a store is lost, a bit flips in the log, or a member writes a
+ * wrong value. Kills and partitions interrupt the repairs. The corruption marker file and disk
+ * rollbacks are not simulated. A run ends early if a diverged leader's Raft snapshots replace all
+ * healthy stores, which is a known limitation.
  */
 public final class DamageRun {
 

@@ -35,6 +35,9 @@ import java.util.stream.Stream;
  * <p>The {@link MembershipInvariants} must hold throughout. Once the faults have ended, every
  * server must be a voting member, even after all of them reboot (P23), and must have every
  * acknowledged write (P5).
+ *
+ * <p>A run allows the one unsafe case of automatic bootstrap, in which no member can reach any of
+ * the empty initial members. It undoes that bootstrap and continues.
  */
 public final class MembershipRun {
 

@@ -14,7 +14,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The simulator finds planted bugs. A bug that it does not find could be in the program, too. */
+/**
+ * The simulator finds planted bugs. A bug that it does not find could be in the program, too.
+ *
+ * <p>It plants one {@code Mutant} at a time, and fails unless one of the first 500 seeds detects
+ * it. The gate plants only the first bug, and {@code -Plong} plants them all.
+ */
 class MutantTest {
 
   /** A bug must be found with so many seeds. The one of the short form is common. */

@@ -38,6 +38,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>The log alone brings a member up to date. {@code -Daway.writes=100000
  * -Daway.engines=lmdb,rocksdb,memory;lmdb;rocksdb;memory} writes more than members keep in memory.
  * {@link TransferIT} tests snapshots.
+ *
+ * <p>{@code -Daway.keys} and {@code -Daway.valueBytes} size the writes.
  */
 @Tag("gate")
 @Tag("faults")

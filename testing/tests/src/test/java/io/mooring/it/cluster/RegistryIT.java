@@ -38,6 +38,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>{@code -Dregistry.instances=20000 -Dregistry.watchers=2000 -Dregistry.engines=lmdb,rocksdb}
  * sets the extent.
+ *
+ * <p>{@code -Dregistry.deletedKeys} sizes the large delete.
  */
 @Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "pauses processes and reads /proc")

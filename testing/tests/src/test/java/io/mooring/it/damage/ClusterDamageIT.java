@@ -50,6 +50,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Seeded damage to one of three members, one on each engine: to its store or its log, while it runs
  * or is stopped, as leader or follower. A restart after each damage stands in for the daily
  * verification. A long run: {@code -Ddamage.trials=1000 -Dseeds=new}.
+ *
+ * <p>A corrupt member's responses are not checked until it restarts.
  */
 @Tag("gate")
 @Tag("full")

@@ -51,6 +51,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Damages the files of a single member with 5,000 keys. The member runs in this JVM, which a crash
  * in native code would end. {@code -Ddamage.seeds=250} makes 1,000 trials of a start.
+ *
+ * <p>After each corruption of the store or Raft log, the member must either fail to start or return
+ * only correct results.
  */
 @Tag("gate")
 @Tag("full")

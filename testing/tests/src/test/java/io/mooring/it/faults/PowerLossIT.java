@@ -58,6 +58,11 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>{@code -Dimages=…} sets the number of images for each engine. {@code -Dhistory.seed=…} repeats
  * the random choices, but not the timing.
+ *
+ * <p>The recording covers about 6 MB of puts and compactions. It doesn't cover leases, {@code
+ * --wal-dir}, a second power failure during recovery, or a log truncated close to the engine's
+ * position. Flushes and compactions under load are covered only by {@code EnginePowerLossIT}, which
+ * runs an engine without a member.
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 @Tag("gate")

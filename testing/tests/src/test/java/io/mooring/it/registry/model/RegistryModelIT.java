@@ -24,6 +24,11 @@ import org.junit.jupiter.api.condition.OS;
  *
  * <p>{@code -Dseeds=new} takes a longer walk from a new seed. A failure prints the properties that
  * repeat it.
+ *
+ * <p>Members hang, crash, run out of space or use different flags. Clients stay on one URL and use
+ * the real clients' timeouts. The model runs without authentication or TLS. It uses one namespace
+ * plus one that fills the catalog, and its faults affect either one member at a time or the quorum.
+ * Its Java clients don't crash, and its probes don't hang.
  */
 @Tag("gate")
 @Tag("full")

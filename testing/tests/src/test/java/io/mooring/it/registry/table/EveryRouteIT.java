@@ -21,6 +21,10 @@ import org.junit.jupiter.api.Test;
 /**
  * Runs all samples under one condition at a time. Each call must succeed unless the condition
  * excuses it, the state must be what its answers said, and at the end nothing may be left.
+ *
+ * <p>The samples call every JSON, Eureka and Consul route and the Java client. The conditions are
+ * changing users, a full store, sixteen contending callers, a lagging member, a leader change, and
+ * another namespace abusing its limits.
  */
 @Tag("gate")
 class EveryRouteIT {

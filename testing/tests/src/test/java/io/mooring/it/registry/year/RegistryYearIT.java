@@ -16,7 +16,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A long life of a member with {@code --preset registry}, on the test kit's clock. */
+/**
+ * A long life of a member with {@code --preset registry}, on the test kit's clock.
+ *
+ * <p>A team deploys, drains, locks and writes for 364 days. Finished work must leave no keys or
+ * leases behind, and heap, history and disk usage must be flat in the second half.
+ */
 @Covers("G8")
 class RegistryYearIT {
 
