@@ -91,9 +91,7 @@ final class RegistryParts {
             opened.config.catalogue().probedNetworks(),
             ListenAddresses.ports(opened.config),
             () -> core.apply().view().members(),
-            HostResolver
-                .ofSystem()); // separate, so that hung lookups of instance names don't delay peer
-                              // lookups
+            HostResolver.ofSystem()); // separate, so that hung lookups never delay peers
     this.logins = logins;
     this.budget = new HttpMemory(opened.ledger);
     this.duties = new Duties(opened.info.memberId(), core.raft()::status);

@@ -133,7 +133,7 @@ final class Repair {
     private final List<String> peerUrls;
     private final RepairNetwork network;
 
-    /** Closes the open resources, newest first. */
+    /** Actions that close the open resources, newest first. */
     private final Deque<Supplier<Future<?>>> toClose = new ArrayDeque<>();
 
     private volatile Supplier<String> progress = () -> "checking the Raft log";

@@ -20,7 +20,7 @@ import java.util.Set;
  * <pre>
  *   if this member                                             then it
  *   has not served, and its ID is bound to another directory   stops: it has lost its data
- *   disagrees with a majority of voters that have served       stops: their history differs
+ *   disagrees with served voters that form a majority          stops: their history differs
  *   otherwise                                                  rejects the peer and continues
  * </pre>
  *

@@ -252,7 +252,10 @@ public final class ControlledMember implements AutoCloseable {
     conditions.delaySyncs(perSync);
   }
 
-  /** Overrides the free space seen by a snapshot or store copy. The function runs on its thread. */
+  /**
+   * Overrides the free space seen by a snapshot or store copy. The function runs on the thread that
+   * measures the space.
+   */
   public void alterStandbySpace(LongUnaryOperator freeBytes) {
     conditions.alterStandbySpace(freeBytes);
   }
