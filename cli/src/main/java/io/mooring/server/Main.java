@@ -44,9 +44,7 @@ public final class Main {
   public static void main(String[] args) {
     boolean member = GlobalOptions.startsMember(List.of(args));
     if (member) {
-      Signals
-          .exitWithStatusZero(); // must come first: a SIGTERM before this makes the JVM exit with
-                                 // 143
+      Signals.exitWithStatusZero(); // first, because an earlier SIGTERM exits with 143
     }
     StartClock.begin();
     JdkSettings.apply();
