@@ -188,7 +188,7 @@ final class CheckpointFiles {
           return !verifier.complete();
         } catch (IOException | EngineException e) {
           if (superseded.getAsBoolean()) {
-            return false; // the newer file is verified as it is written
+            return false; // the newer file is read back after it is written
           }
           throw naming(file, e);
         }

@@ -11,7 +11,7 @@ import org.rocksdb.Slice;
 
 /**
  * A cursor over one column family. If the range has an end, it is passed to RocksDB as the upper
- * bound. Otherwise, the step past the last row could have to skip many deleted rows.
+ * bound. Without that bound, the step past the last row might have to skip many deleted rows.
  */
 final class RocksCursor implements StoreCursor {
 

@@ -72,15 +72,15 @@ final class Compactor {
   private static final long SLICE_NS = 10_000_000;
 
   /**
-   * Records that a pruning slice scans per new put. Every put must eventually be scanned (4 per
-   * put) and deleted (3/2 pages per put). Since 1/4 + 2/3 is less than 1, pruning outpaces the
-   * puts.
+   * Number of records that a pruning slice scans per new put. Each put must eventually be both
+   * scanned and deleted, and a slice does only one of the two: for each new put, it either scans 4
+   * records or deletes from 3/2 pages. Since 1/4 + 2/3 is less than 1, pruning outpaces the puts.
    */
   private static final int PRUNED_PER_PUT = 4;
 
   /**
-   * Records that a slice processes per new put once truncation is late. This is twice the rate
-   * needed to drop an eighth of a history that contains one delete per put.
+   * Number of records that a slice processes per new put once truncation is late. This is twice the
+   * rate needed to drop an eighth of a history that contains one delete per put.
    */
   private static final int LATE_RECORDS_PER_PUT = 32;
 

@@ -363,7 +363,7 @@ public final class OrderedEngine implements MvccEngine {
     }
   }
 
-  /** Removes up to {@code maxRows} rows from the heap state that the store already contains. */
+  /** Trims up to {@code maxRows} rows that the store already contains from the heap state. */
   @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   private void trim(int maxRows) {
     HeapState trimmed = trimmer.trim(heap, writtenBytes - writer.reclaimedBytes(), maxRows);

@@ -312,7 +312,7 @@ final class StoreWriter {
         new Trimmer.FlushResult(
             merger.takeMerged(), merger.takeSuperseded(), tableRows, meta.historyThrough));
     backlog.written(sequence);
-    config.listener().wrote(tookNs); // after flushed(): the maintenance it triggers needs that
+    config.listener().wrote(tookNs); // last: the maintenance it triggers needs the flush result
     if (compacting && compactor.phase() == Compactor.Phase.IDLE) {
       reclaimedRevision = meta.historyFrom;
       config.listener().reclaimed(meta.historyFrom);
