@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
  * A store that is already full keeps its pins, because otherwise no backup of it could complete.
  *
  * <p>Raft snapshots, verification and defragmentation release history as they go. They finish if
- * they can read the live data in that time, and can read history faster than it is written.
+ * they can read the live data before writes use up that space, and can read history faster than it
+ * is written.
  */
 public final class PinExpiry {
 

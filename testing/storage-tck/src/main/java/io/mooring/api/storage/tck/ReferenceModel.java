@@ -36,7 +36,10 @@ public final class ReferenceModel {
     }
   }
 
-  /** The state after a commit. The changes up to its revision complete that state. */
+  /**
+   * The state after a commit, except for the keys, which follow from the changes up to its
+   * revision.
+   */
   public record Commit(
       long appliedIndex,
       long appliedTerm,
