@@ -19,8 +19,8 @@ import picocli.CommandLine.Option;
 /**
  * Compresses a day of a service registry into seconds. All instances register and are updated
  * occasionally while many watchers follow them. A deploy then updates a fifth of them at the same
- * time and, in a cluster, the leader is killed halfway through the run. Finally, a tenth of the
- * instances stop renewing.
+ * time and, in a cluster, the leader is killed right after the deploy starts. Finally, a tenth of
+ * the instances stop renewing.
  */
 @Command(
     name = "registry",

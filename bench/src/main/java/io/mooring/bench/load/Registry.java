@@ -447,7 +447,8 @@ public final class Registry implements AutoCloseable {
         value.writeCharSequence(RegistryShape.RECORD_START, StandardCharsets.US_ASCII);
         values.writeValue(value, number, random.nextLong());
         value.setByte(
-            RegistryShape.RECORD_START.length() + GeneratedData.DIGITS, ','); // replaces {
+            RegistryShape.RECORD_START.length() + GeneratedData.DIGITS,
+            ','); // replaces the record's opening brace
       } else {
         values.writeValue(value, number, random.nextLong());
       }

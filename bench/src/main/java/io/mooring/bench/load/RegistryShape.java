@@ -135,10 +135,7 @@ public record RegistryShape(
         256);
   }
 
-  /**
-   * Returns a quota that history fills quickly, because the instances alone use about a third of
-   * it.
-   */
+  /** Returns a quota of which the instances use about a third, and which history fills quickly. */
   public long smallQuotaBytes() {
     return Math.max(2 << 20, 7L * instances * valueBytes / 2);
   }
