@@ -280,7 +280,10 @@ public final class Limits {
    */
   public static final int WAITING_WRITES = 1 << 16;
 
-  /** Like {@link #WAITING_WRITES}, but in bytes. */
+  /**
+   * Maximum size of the writes that are queued but not yet proposed. A follower separately applies
+   * the same limit to the writes that it has forwarded but not yet seen committed.
+   */
   public static final long WAITING_WRITE_BYTES = 64L << 20;
 
   /** See {@link #WAITING_WRITE_BYTES}. */
