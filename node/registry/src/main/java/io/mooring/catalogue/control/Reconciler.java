@@ -17,6 +17,9 @@ import org.slf4j.LoggerFactory;
  * Applies drains, weights and TTL check expiries to instance keys, so that every reader of those
  * keys sees them even if the instance is unresponsive.
  *
+ * <p>Keys that other frameworks write are never moved, because those frameworks know only one key
+ * per instance, and go-zero and Kitex recreate a missing key.
+ *
  * <p>Every member reconciles, and the instance's own client also applies its overrides. The writes
  * are conditional and produce the same result, so the first one succeeds and the rest have no
  * effect. It therefore does not matter which member is the leader, or whether the leader has a
