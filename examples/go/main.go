@@ -2,10 +2,14 @@
 // after each change:
 //
 //	go run . MEMBER_URLS SERVICE ID ENDPOINT
+//
+// For TLS and authentication, set MOORING_TLS_CA_FILE, MOORING_USERNAME and MOORING_PASSWORD.
 package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"log"
@@ -37,7 +41,7 @@ func main() {
 	}
 	self := instance{Name: os.Args[2], ID: os.Args[3], Endpoints: []string{os.Args[4]}}
 
-	client, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(os.Args[1], ",")})
+	client, err := connect(strings.Split(os.Args[1], ","))
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -47,6 +51,28 @@ func main() {
 	defer stop()
 	go retry(ctx, func() error { return watch(ctx, client, self.Name) })
 	retry(ctx, func() error { return register(ctx, client, self) })
+}
+
+// connect creates a client with the CA certificate and credentials in the environment, if any.
+func connect(members []string) (*clientv3.Client, error) {
+	config := clientv3.Config{
+		Endpoints:   members,
+		DialTimeout: requestTimeout,
+		Username:    os.Getenv("MOORING_USERNAME"),
+		Password:    os.Getenv("MOORING_PASSWORD"),
+	}
+	if file := os.Getenv("MOORING_TLS_CA_FILE"); file != "" {
+		pem, err := os.ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
+		roots := x509.NewCertPool()
+		if !roots.AppendCertsFromPEM(pem) {
+			return nil, fmt.Errorf("%s contains no PEM certificate", file)
+		}
+		config.TLS = &tls.Config{RootCAs: roots}
+	}
+	return clientv3.New(config)
 }
 
 // register keeps the instance registered until ctx is canceled or the lease is lost.

@@ -2,11 +2,16 @@
 change. It needs only the standard library:
 
     python3 registry.py MEMBER_URLS SERVICE ID ENDPOINT
+
+For TLS and authentication, set MOORING_TLS_CA_FILE, MOORING_USERNAME and MOORING_PASSWORD.
 """
 
+import base64
 import json
+import os
 import random
 import signal
+import ssl
 import sys
 import threading
 import time
@@ -15,17 +20,25 @@ from urllib.parse import urlencode
 from urllib.request import Request, urlopen
 
 TTL_SECONDS = 10
+TLS = ssl.create_default_context(cafile=os.environ.get("MOORING_TLS_CA_FILE"))
+
+
+def send(request, timeout):
+    if user := os.environ.get("MOORING_USERNAME"):
+        credentials = f"{user}:{os.environ.get('MOORING_PASSWORD', '')}".encode()
+        request.add_header("Authorization", f"Basic {base64.b64encode(credentials).decode()}")
+    return urlopen(request, timeout=timeout, context=TLS)
 
 
 def post(member, path, body):
     headers = {"Content-Type": "application/json"}
     request = Request(f"{member}/catalogue/v1/{path}", json.dumps(body).encode(), headers)
-    urlopen(request, timeout=2).close()
+    send(request, timeout=2).close()
 
 
 def get(member, path, **query):
     # A watch sends a line every 10 s, so a longer silence means that the member is unresponsive.
-    return urlopen(f"{member}/catalogue/v1/{path}?{urlencode(query)}", timeout=30)
+    return send(Request(f"{member}/catalogue/v1/{path}?{urlencode(query)}"), timeout=30)
 
 
 def register(member, name, endpoint):

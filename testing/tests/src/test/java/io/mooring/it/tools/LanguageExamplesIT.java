@@ -8,6 +8,7 @@ import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.Sources;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
+import io.mooring.testkit.MooringCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,8 +27,10 @@ class LanguageExamplesIT {
   @Tag("gate")
   void thePythonExampleRegistersAndWatches(@TempDir Path directory) {
     Path python = Tools.need("python3", "python3");
+    List<String> program = List.of(python.toString(), example("python/registry.py"));
 
-    registersAndWatches(List.of(python.toString(), example("python/registry.py")), directory);
+    registersAndWatches(program, directory);
+    connectsWithTlsAndAPassword(program);
   }
 
   /** Compiling etcd's client takes too long for the gate. {@code .ci/long full} installs it. */
@@ -54,6 +57,7 @@ class LanguageExamplesIT {
     }
 
     registersAndWatches(List.of(program), directory);
+    connectsWithTlsAndAPassword(List.of(program));
   }
 
   /** Two copies see each other, and one sees the other leave. */
@@ -74,6 +78,23 @@ class LanguageExamplesIT {
 
       awaitInstances(catalog, "pay-1");
       await().atMost(PATIENCE).until(() -> first.output().endsWith("up: [http://a:8080]\n"));
+    }
+  }
+
+  private static void connectsWithTlsAndAPassword(List<String> program) {
+    try (MooringCluster cluster = MooringCluster.builder().tls().user("shop", "secret").start()) {
+      List<String> command = new ArrayList<>(program);
+      command.addAll(
+          List.of(cluster.member(0).clientUrl().toString(), "pay", "pay-1", "http://a:8080"));
+      Map<String, String> environment =
+          Map.of(
+              "no_proxy", "*",
+              "MOORING_TLS_CA_FILE", cluster.certificates().caFile().toString(),
+              "MOORING_USERNAME", "shop",
+              "MOORING_PASSWORD", "secret");
+      try (ServerProcess process = ServerProcess.run(command, environment, 0)) {
+        process.awaitOutput("up: [http://a:8080]");
+      }
     }
   }
 
