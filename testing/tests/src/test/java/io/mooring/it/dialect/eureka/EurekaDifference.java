@@ -39,7 +39,8 @@ enum EurekaDifference implements KnownDifferences.Difference {
 
   ACTION_TYPE(
       "JavaScript's client ignores ADDED for an instance that it has. Only deltas need the field.",
-      "`actionType` is `MODIFIED` for any change in a delta, and `ADDED` outside of deltas") {
+      "`MODIFIED` for any change to an existing instance, including a re-registration."
+          + " Outside of deltas, it is always `ADDED`") {
     @Override
     boolean explainsForm(Comparison both, String path) {
       return path.endsWith("/actionType")
