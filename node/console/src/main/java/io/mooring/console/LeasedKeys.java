@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.TableCursor;
 import io.mooring.api.storage.VersionCursor;
+import io.mooring.api.util.Buffers;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.KeyRange;
 import io.vertx.core.json.JsonObject;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Scans the readable keys that are attached to leases. */
 final class LeasedKeys {
@@ -24,6 +26,9 @@ final class LeasedKeys {
 
   /** A prefix with more keys is not worth sorting by lease. */
   private static final int MAX_SORTED = 10_000;
+
+  /** The keys are sorted on the heap, and a single one can be as large as a request. */
+  private static final int MAX_SORTED_BYTES = 2 << 20;
 
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Attachment(long leaseId, byte[] key) {}
@@ -42,23 +47,32 @@ final class LeasedKeys {
     KeyRange range = KeyRange.ofPrefix(prefix);
     boolean fewerKeysThanLeases =
         keys.count(range, keys.newest()) < Math.min(MAX_SORTED, keys.view().leases().size());
-    return fewerKeysThanLeases ? scanKeys(keys, range, visitor) : scanLeases(keys, prefix, visitor);
+    List<Attachment> sorted = fewerKeysThanLeases ? sortByLease(keys, range) : null;
+    return sorted == null
+        ? scanLeases(keys, prefix, visitor)
+        : sorted.stream().allMatch(one -> visitor.visit(one.leaseId, one.key));
   }
 
-  private static boolean scanKeys(ReadableKeys keys, KeyRange range, Visitor visitor) {
+  /** Returns the leased keys in a range, or null if they are too large to sort. */
+  private static @Nullable List<Attachment> sortByLease(ReadableKeys keys, KeyRange range) {
     List<Attachment> found = new ArrayList<>();
+    long bytes = 0;
     for (KeyRange part : keys.within(range)) {
       try (VersionCursor at = keys.snapshot().range(part.from(), part.to(), keys.newest())) {
         while (at.next()) {
           // A key restored from an etcd backup can name a lease that no longer exists.
           if (keys.view().leases().get(at.leaseId()) != null) {
-            found.add(new Attachment(at.leaseId(), ByteString.copyFrom(at.key()).toByteArray()));
+            bytes += at.key().remaining();
+            if (bytes > MAX_SORTED_BYTES) {
+              return null;
+            }
+            found.add(new Attachment(at.leaseId(), Buffers.toArray(at.key())));
           }
         }
       }
     }
     found.sort(Comparator.comparingLong(Attachment::leaseId));
-    return found.stream().allMatch(one -> visitor.visit(one.leaseId, one.key));
+    return found;
   }
 
   private static boolean scanLeases(ReadableKeys keys, ByteString prefix, Visitor visitor) {

@@ -11,6 +11,8 @@ import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
+import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseGrantResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
@@ -19,8 +21,10 @@ import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.it.ServerProcess;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
+import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -102,6 +106,31 @@ class HeapQuotaIT {
         makeRoom(client, stored);
         Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> put(client, 0).isOk());
       }
+    }
+  }
+
+  /** The console sorts a prefix's keys by lease if there are fewer of them than leases. */
+  @Test
+  void theConsoleListsLeasedKeysThatDoNotFitInTheHeap() {
+    int keys = 1_200;
+    try (ServerProcess server = start("lmdb");
+        RawClient client = new RawClient(server.clientPort())) {
+      for (int id = 1; id <= keys + 2; id++) {
+        LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setID(id).setTTL(900).build();
+        ok(client, "Lease/LeaseGrant", grant, LeaseGrantResponse.getDefaultInstance());
+      }
+      for (int id = 1; id <= keys; id++) {
+        ByteString key = ByteString.copyFromUtf8("/large/" + id + "x".repeat(80_000));
+        PutRequest put = PutRequest.newBuilder().setKey(key).setLease(id).build();
+        ok(client, "KV/Put", put, PutResponse.getDefaultInstance());
+      }
+      JsonClient http = new JsonClient(server.clientPort());
+      http.put("/large/z/1", "", 1);
+
+      String query = JsonObject.of("prefix", JsonClient.base64("/large/")).encode();
+      JsonObject locks = http.post("/console/api/locks/list", query).body();
+
+      assertThat(locks.getInteger("total")).isOne();
     }
   }
 
