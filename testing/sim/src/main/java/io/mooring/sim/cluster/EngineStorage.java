@@ -27,8 +27,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The engine directories of one member, one of which is live. The files in them hold exactly the
- * state that the engines have made durable, so a crash keeps the files and nothing else.
+ * A member's engine directories, one of which is live. Their files contain exactly the state that
+ * the engines have made durable, so a crash preserves the files and nothing else.
  */
 final class EngineStorage implements EngineDirectories {
 
@@ -49,20 +49,23 @@ final class EngineStorage implements EngineDirectories {
   /** The flaw of the live store. */
   Flaw flaw = Flaw.NONE;
 
-  /** The flaw of the snapshot that has arrived last. */
+  /** The flaw of the most recently received Raft snapshot. */
   Flaw incomingFlaw = Flaw.NONE;
 
-  /** The index of the last snapshot, until a comparison has confirmed it; otherwise 0. */
+  /**
+   * The index of the last received Raft snapshot, or 0 if there is none or a state comparison has
+   * confirmed it.
+   */
   private long inheritedIndex;
 
-  /** What the file DISPUTED has. */
+  /** Stands in for the {@code DISPUTED} file. */
   Dispute dispute = Dispute.NONE;
 
   /**
-   * Creates the storage with an empty engine directory.
+   * Creates the storage with one empty engine directory.
    *
-   * @param kind the engine in the directories
-   * @param full returns whether the disk is full at the moment
+   * @param kind the engine that the directories use
+   * @param full returns whether the disk is currently full
    */
   EngineStorage(Path root, EngineKind kind, BooleanSupplier full) {
     this.kind = kind;
@@ -71,7 +74,7 @@ final class EngineStorage implements EngineDirectories {
     this.live = make("engine");
   }
 
-  /** Opens an engine, which a crash closes. */
+  /** Opens an engine, which {@link #crash} will close. */
   MvccEngine open(Path directory, EngineListener listener, PinRegistry pins) {
     EngineConfig config =
         ConfigBuilder.from(EngineConfig.of(directory, listener, pins))
@@ -93,7 +96,7 @@ final class EngineStorage implements EngineDirectories {
     return store;
   }
 
-  /** Makes the writes of the live engine fail, if it is an ordered one; null ends that. */
+  /** Makes the live engine's writes fail, if it is an ordered engine. Null clears the fault. */
   void failWrites(@Nullable EngineException fault) {
     DecayingStore store = stores.get(live);
     if (store != null) {
@@ -101,7 +104,10 @@ final class EngineStorage implements EngineDirectories {
     }
   }
 
-  /** See {@link DecayingStore#damage}. The memory engine has no such rows. */
+  /**
+   * See {@link DecayingStore#damage}. Returns false for the {@code memory} engine, which has no
+   * such rows.
+   */
   boolean damageRows(SplittableRandom random, boolean stale) {
     DecayingStore store = stores.get(live);
     if (store == null || !store.damage(random, stale)) {
@@ -111,7 +117,7 @@ final class EngineStorage implements EngineDirectories {
     return true;
   }
 
-  /** Deletes all files of the live store, which is closed. */
+  /** Deletes all files of the live store, which must be closed. */
   void loseFiles() {
     remove(live);
     live = make("engine");
@@ -122,7 +128,7 @@ final class EngineStorage implements EngineDirectories {
     return inheritedIndex != 0;
   }
 
-  /** Records that a comparison has confirmed the state at an index. */
+  /** Records that a state comparison has confirmed the state at {@code index}. */
   void confirm(long index) {
     if (index >= inheritedIndex) {
       inheritedIndex = 0;
@@ -133,7 +139,7 @@ final class EngineStorage implements EngineDirectories {
     return disks.computeIfAbsent(directory, any -> new HeapStore.Disk());
   }
 
-  /** Lets ordered engines write a part of what was committed. */
+  /** Lets the ordered engines write out some of their committed data. */
   void write() {
     for (MvccEngine engine : open.values()) {
       if (engine instanceof OrderedEngine ordered) {
@@ -142,13 +148,13 @@ final class EngineStorage implements EngineDirectories {
     }
   }
 
-  /** Simulates a crash of the process: state that its engines have not made durable is lost. */
+  /** Simulates a process crash, which loses all state that the engines have not made durable. */
   void crash() {
     copyFrom(this);
     closeAll();
   }
 
-  /** Takes the durable state of a storage of the same kind. */
+  /** Copies the durable state of {@code source}, which must use the same engine. */
   void copyFrom(EngineStorage source) {
     live = copy(source, source.live);
     next = source.next == null ? null : copy(source, source.next);
@@ -157,7 +163,7 @@ final class EngineStorage implements EngineDirectories {
     dispute = source.dispute;
   }
 
-  /** Closes every engine and deletes their directories, except the live one. */
+  /** Closes all engines and deletes their directories, except for the live directory. */
   void closeAll() {
     Map.copyOf(open)
         .forEach(
@@ -170,7 +176,7 @@ final class EngineStorage implements EngineDirectories {
     open.clear();
   }
 
-  /** Finishes or undoes a change of the live engine that a crash interrupted. */
+  /** Completes or rolls back an engine switch that a crash interrupted. */
   void settle(EntryId logBeginning) {
     if (announced != null && next != null && announced.equals(logBeginning)) {
       adopt();

@@ -6,36 +6,37 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of one run: small limits, and the kinds of faults that occur. Each seed enables only
- * some kinds of faults, since one kind can hide another.
+ * The settings of one run: its small limits and the kinds of faults that it injects. Each seed
+ * enables only some kinds, because one can mask another.
  *
- * @param voters number of members at the beginning
- * @param segmentBytes size of a segment of the log
- * @param retainedBytes size of the applied entries that a leader keeps for members that are behind
- * @param retainedEntries number of entries that stay in the log although the engine has made them
- *     durable
- * @param syncNs approximate time between two moments at which an engine makes its state durable
- * @param diskNs longest duration of a task on the log's thread
- * @param loadingNs longest time to load a received snapshot; up to 25 election timeouts
- * @param delayNs longest delay of a message
- * @param lossPercent share of messages that the network loses
- * @param doublePercent share of messages that arrive twice
- * @param reorders whether messages on one link may overtake each other
- * @param driftPpm largest drift of a member's clock, in parts per million
- * @param linksKnow whether members notice that a link, or the process at its other end, is down
- * @param crashes whether members crash, sometimes all of them at once
- * @param fileCrashes whether members also crash during calls to their disk, and syncs fail
+ * @param voters the initial number of members
+ * @param segmentBytes the size of a Raft log segment
+ * @param retainedBytes the total size of the applied entries that a leader keeps for lagging
+ *     members
+ * @param retainedEntries the number of entries that stay in the Raft log after the engine has made
+ *     them durable
+ * @param syncNs the approximate interval between engine syncs
+ * @param diskNs the maximum duration of a task on the log thread
+ * @param loadingNs the maximum time to load a received Raft snapshot; up to 25 election timeouts
+ * @param delayNs the maximum message delay
+ * @param lossPercent the percentage of messages that are lost
+ * @param doublePercent the percentage of messages that are delivered twice
+ * @param reorders whether messages on one link may be reordered
+ * @param driftPpm the maximum clock drift of a member, in parts per million
+ * @param linksKnow whether members notice when a link, or the process at its other end, is down
+ * @param crashes whether members crash, sometimes all at the same time
+ * @param fileCrashes whether members also crash during disk operations, and syncs fail
  * @param partitions whether links between members are cut
- * @param pauses whether members, or single event loops of a member, pause
- * @param hangs whether a log's disk sometimes does not finish a write for a while
- * @param slowDisks whether a log's disk sometimes needs long for each write
- * @param fullDisks whether a log's disk is sometimes full for a while
- * @param engine the storage engine of all members; null if each has one at random
+ * @param pauses whether members or their individual event loops pause
+ * @param hangs whether writes to the Raft log's disk sometimes hang for a while
+ * @param slowDisks whether the Raft log's disk is sometimes slow
+ * @param fullDisks whether the Raft log's disk sometimes fills up for a while
+ * @param engine the storage engine of all members; null if each picks one at random
  * @param encodes whether messages between members are encoded and decoded
  * @param membership whether members are added, promoted and removed
  * @param compactions whether clients compact the store
- * @param guard what the expiry guard of all members counts
- * @param switches what else is turned on
+ * @param guard which leases the expiry guard counts on all members
+ * @param switches the other optional features
  */
 record Settings(
     int voters,
@@ -65,7 +66,7 @@ record Settings(
     Guard guard,
     Switches switches) {
 
-  /** The ways to set the expiry guard. */
+  /** The expiry guard's modes. */
   enum Guard {
     OFF,
     ALL_LEASES,
@@ -75,12 +76,15 @@ record Settings(
   static final long MS = 1_000_000;
   static final long SECOND = 1_000 * MS;
 
-  /** The choices of {@link #engine}. */
+  /** The possible values of {@link #engine}. */
   private static final List<@Nullable EngineKind> ENGINES =
       Arrays.asList(
           EngineKind.MEMORY, EngineKind.MEMORY, EngineKind.LMDB, EngineKind.ROCKSDB, null);
 
-  /** Size of the log that a leader holds for other members; 0 if these always need a snapshot. */
+  /**
+   * Returns how much of the Raft log a leader retains for other members; 0 if they always need a
+   * Raft snapshot.
+   */
   long heldLogBytes() {
     return retainedBytes < 5_000 ? 0 : 30 * retainedBytes;
   }
@@ -169,7 +173,7 @@ record Settings(
         Switches.random(random));
   }
 
-  /** Returns whether anything goes wrong in the run. Otherwise its first leader stays. */
+  /** Returns whether the run injects any faults. If not, it keeps its first leader. */
   boolean hasFaults() {
     return crashes || partitions || pauses || hangs || slowDisks || fullDisks || lossPercent > 0;
   }
