@@ -26,15 +26,15 @@ public record SlowRequest(
   public enum Cause {
     /** A write waited for a leader or for earlier writes. */
     QUEUE,
-    /** This member's log was written slowly. */
+    /** Writing this member's Raft log was slow. */
     DISK,
-    /** The other members, or the network to them, were slow or absent. */
+    /** The other members, or the network to them, were slow or unavailable. */
     QUORUM,
     /** The write was committed, and waited to be applied. */
     APPLY,
-    /** A read waited until this member's state was confirmed to be current. */
+    /** A read waited for ReadIndex to confirm that this member's state was current. */
     READ_INDEX,
-    /** Reading the keys took long. */
+    /** Reading the keys was slow. */
     READING;
 
     /** Returns the cause of a slow write. */

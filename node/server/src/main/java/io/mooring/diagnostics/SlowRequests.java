@@ -18,14 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs each request that took long, and what made it slow. A fast request costs a comparison. The
- * log keeps a limited number of these lines. Any thread.
+ * Logs each slow request and its cause. A fast request costs only a comparison. The server log
+ * limits the number of these lines. Thread-safe.
  */
 public final class SlowRequests {
 
   private static final Logger LOG = LoggerFactory.getLogger(SlowRequests.class);
 
-  /** Longer keys are cut off in the log. */
+  /** Longer keys are truncated in the log. */
   private static final int MAX_KEY_BYTES = 128;
 
   private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
@@ -35,19 +35,19 @@ public final class SlowRequests {
   private final Consumer<SlowRequest> listener;
 
   /**
-   * Creates the log with its thresholds.
+   * Creates a slow request log.
    *
-   * @param requestNs a request that takes longer is slow
-   * @param readNs a request that takes longer to read, once it may begin, is slow too
+   * @param requestNs the threshold for a request's total duration
+   * @param readNs the threshold for executing a read, once it is allowed to begin
    */
   public SlowRequests(long requestNs, long readNs) {
     this(requestNs, readNs, request -> {});
   }
 
   /**
-   * Creates the log with its thresholds.
+   * Creates a slow request log with a listener.
    *
-   * @param listener gets each slow request, on the request's loop
+   * @param listener receives each slow request, on that request's event loop
    */
   public SlowRequests(long requestNs, long readNs, Consumer<SlowRequest> listener) {
     this.listener = listener;
@@ -75,10 +75,10 @@ public final class SlowRequests {
   }
 
   /**
-   * Logs a range if it was slow.
+   * Logs a range request if it was slow.
    *
-   * @param tookNs the time of the whole request
-   * @param readingNs the part of it after a current view was there
+   * @param tookNs the request's total duration
+   * @param readingNs the part of that duration after a current view became available
    */
   public void range(
       Holder client,
@@ -92,7 +92,7 @@ public final class SlowRequests {
     }
   }
 
-  /** Logs a transaction that only reads if it was slow. The times are those of a range. */
+  /** Logs a read-only transaction if it was slow. The durations are as for {@link #range}. */
   public void txn(
       Holder client,
       TxnRequest request,

@@ -25,9 +25,9 @@ import io.vertx.core.Future;
 import java.util.function.Supplier;
 
 /**
- * etcd's KV service. A write is validated here, proposed to consensus, and answered when it is
- * applied. A read first gets a view that is as fresh as it demands, and is answered from that view.
- * One for each client loop.
+ * etcd's KV service. A write is validated, proposed to consensus, and acknowledged once it is
+ * applied. A read first obtains a view with the requested consistency, and is served from that
+ * view. Each client event loop has its own instance.
  */
 public final class KvService {
 
@@ -39,7 +39,8 @@ public final class KvService {
   private final ServiceStats stats;
 
   /**
-   * Creates the service of a client loop; only the limits and the stats are shared by all loops.
+   * Creates the service for one client event loop. Only {@code limits} and {@code stats} are shared
+   * by all loops.
    */
   public KvService(
       AccessControl access,
@@ -81,16 +82,16 @@ public final class KvService {
     return proposer.propose(context, Command.newBuilder().setCompaction(request));
   }
 
-  /** Serves KV.Txn. A transaction that only reads is answered like a range, without a proposal. */
+  /** Serves KV.Txn. A read-only transaction is served like a range, without a proposal. */
   public Future<ReplyBuffer> txn(CallContext call, TxnRequest request) {
     Claim ofMove = InstanceTransactions.claimOf(request);
     return txn(ofMove == Claim.NONE ? call : call.onReserve(ofMove), request, limits.maxTxnOps());
   }
 
   /**
-   * Runs a transaction of the member's own, whose context has its claim on the reserve. {@code
-   * max-txn-ops} does not hold for it: the request that causes it has a limit of its own, and may
-   * need several steps for each key.
+   * Runs a transaction that the member itself built; the context carries its claim on the reserve.
+   * {@code max-txn-ops} does not apply, because the originating request has its own limit and may
+   * need several operations per key.
    */
   Future<ReplyBuffer> ownTxn(CallContext context, TxnRequest request) {
     return txn(context, request, Integer.MAX_VALUE);
@@ -143,7 +144,7 @@ public final class KvService {
             });
   }
 
-  /** Proposes a write whose reply may lack key-values, which are then read here. */
+  /** Proposes a write, and then reads any key-values that the apply thread deferred. */
   private Future<ReplyBuffer> write(CallContext context, Command.Builder command) {
     return proposer
         .submit(context, command)
@@ -215,7 +216,7 @@ public final class KvService {
         .onFailure(replies::fail);
   }
 
-  /** Reads and sends one chunk after another, and pauses while the client does not keep up. */
+  /** Reads and sends one chunk at a time, and pauses while the client is not keeping up. */
   private void sendNext(StreamedRange range, ReplyStream replies) {
     reader
         .next(range)
@@ -237,7 +238,10 @@ public final class KvService {
         .onFailure(replies::fail);
   }
 
-  /** Returns a view that is current for a linearizable read, or the local one at once. */
+  /**
+   * Returns an up-to-date view for a linearizable read, or the local view immediately for a
+   * serializable one.
+   */
   private Future<View> view(CallContext context, boolean serializable, Supplier<Access> accessed) {
     return serializable ? access.local(context, accessed) : access.linearizable(context, accessed);
   }

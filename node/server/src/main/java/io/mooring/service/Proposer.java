@@ -28,20 +28,21 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes a write from a service to consensus and its result back to the client: checks the size,
- * passes the command to {@link Admission}, waits until it is applied, and encodes the reply. One
- * for each client loop.
+ * Passes a write from a service to consensus, and its result back to the client: checks the size,
+ * hands the command to {@link Admission}, waits until it is applied, and encodes the response. Each
+ * client event loop has its own instance.
  */
 public final class Proposer {
 
-  // Once replies hold this part of their memory, a write with a large reply does not begin: that of
-  // a client with replies of its own, and that of any client. One address cannot reach the second.
+  // Fractions of the response memory above which a write with a large response is rejected. The
+  // first applies to clients that already use response memory, and the second to all clients. A
+  // single address cannot reach the second.
   static final double SCARCE_FRACTION = 0.75;
   private static final double FULL_FRACTION = 0.93;
 
   /**
-   * etcd measures a request together with its own header, which has 13 or 14 bytes depending on the
-   * request id. The same allowance here makes the limit the same for clients.
+   * etcd counts its own header, of 13 or 14 bytes depending on the request ID, in a request's size.
+   * Adding the same allowance gives clients the same effective limit.
    */
   private static final int ETCD_HEADER_BYTES = 14;
 
@@ -58,9 +59,10 @@ public final class Proposer {
   private final @Nullable Auditor auditor;
 
   /**
-   * Creates the proposer of a client loop; the budget and the stats are shared by all loops.
+   * Creates the proposer for one client event loop. All loops share {@code budget} and {@code
+   * stats}.
    *
-   * @param auditor null without an audit log
+   * @param auditor null if there is no audit log
    */
   public Proposer(
       Consensus consensus,
@@ -84,16 +86,16 @@ public final class Proposer {
   /**
    * Proposes a command with the caller's identity.
    *
-   * @return the encoded response; fails with the command's refusal
+   * @return the encoded response; fails with the error if the command is rejected
    */
   public Future<ReplyBuffer> propose(CallContext context, Command.Builder command) {
     return submit(context, command).map(this::reply);
   }
 
   /**
-   * Proposes a command with the caller's identity and leaves its reply to the service.
+   * Proposes a command with the caller's identity, and lets the service build the response.
    *
-   * @return the outcome of the applied command; fails with the command's refusal
+   * @return the outcome of the applied command; fails with the error if the command is rejected
    */
   public Future<Outcome> submit(CallContext context, Command.Builder command) {
     Future<Outcome> outcome = authenticateAndSubmit(context, command);
@@ -103,8 +105,9 @@ public final class Proposer {
   }
 
   /**
-   * A command is refused without effect if the users change between its login and its apply. So the
-   * login is checked again. Only a JWT stays old, since it names its revision itself.
+   * Reauthenticates and retries a command that was rejected, without effect, because users or roles
+   * changed between its authentication and its apply. This cannot help with a JWT, whose auth
+   * revision is fixed in the token.
    */
   private Future<Outcome> repeatIfUsersChanged(
       CallContext context, Command.Builder command, Throwable cause) {
@@ -139,11 +142,12 @@ public final class Proposer {
   }
 
   private Future<Outcome> submit(CallContext context, Command built) {
-    // Consensus has a larger limit of its own, which also holds for what the member proposes.
+    // Consensus has its own, larger limit, which also applies to the member's own proposals.
     int requestBytes =
         built.getSerializedSize() - (built.getPurposeValue() == 0 ? 0 : PURPOSE_BYTES);
     if (requestBytes + ETCD_HEADER_BYTES > limits.maxRequestBytes()) {
-      // etcd reports a backlog before the size. Consensus does so for commands that fit.
+      // etcd reports a backlog before an oversized request. For commands that fit, consensus checks
+      // the backlog.
       return consensus.backlogged()
           ? refuseForBacklog(context)
           : Future.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
@@ -152,7 +156,7 @@ public final class Proposer {
       context.holder().refused(BackPressure.Reason.REPLIES);
       return Future.failedFuture(ReplyBuffer.REFUSAL.exception());
     }
-    if (context.isAbandoned()) { // while its token was checked
+    if (context.isAbandoned()) { // The call ended while its token was being verified.
       return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
     }
     stats.proposalsBegun.increment();
@@ -167,7 +171,9 @@ public final class Proposer {
     return outcome;
   }
 
-  /** A write under way: measures it, and turns its result into that of the request. */
+  /**
+   * A write in progress. Records its duration, and converts its result into the request's result.
+   */
   private final class Write extends ClientWrite
       implements Function<AsyncResult<Outcome>, Future<Outcome>> {
 
@@ -206,7 +212,9 @@ public final class Proposer {
         && (client.holdsAny(budget) || budget.exceeds(FULL_FRACTION));
   }
 
-  /** Other commands return one value or none, and must succeed whatever is being read. */
+  /**
+   * Other commands return at most one value, and must succeed however much memory reads are using.
+   */
   private static boolean returnsManyValues(Command command) {
     return command.hasDeleteRange()
         ? TxnShape.showsManyValues(command.getDeleteRange())
@@ -218,7 +226,8 @@ public final class Proposer {
     Outcome outcome = result.result();
     if (outcome == null) {
       stats.proposalsFailed.increment();
-      // Recorded here, since callers may repeat or translate it. It goes on without its reason.
+      // Record the rejection here, because callers may retry or translate the error. It is passed
+      // on without its specific reason.
       boolean refused = call.holder().recordIfRefused(result.cause());
       return Future.failedFuture(
           refused ? EtcdError.TOO_MANY_REQUESTS.exception() : result.cause());
@@ -230,10 +239,10 @@ public final class Proposer {
   }
 
   /**
-   * Encodes the response of an applied command.
+   * Encodes the response to an applied command.
    *
-   * @throws io.mooring.api.error.EtcdException with {@link ReplyBuffer#WRITTEN} when the response
-   *     does not fit the reply budget; the command stays applied
+   * @throws io.mooring.api.error.EtcdException with {@link ReplyBuffer#WRITTEN} if the response
+   *     does not fit in the response memory; the command remains applied
    */
   public ReplyBuffer reply(Outcome outcome) {
     MessageLite response = Check.present(outcome.response(), "outcome with neither form");
@@ -244,15 +253,15 @@ public final class Proposer {
     return reply;
   }
 
-  /** Encodes the first fields of the response to a read; nothing is reserved for it yet. */
+  /** Encodes the first fields of a read's response, without reserving memory yet. */
   ReplyBuffer beginReply(CallContext context, MessageLite response, long revision) {
     return ReplyBuffer.toRead(headers.encode(response, revision), budget, context.holder());
   }
 
   /**
-   * Encodes a response that was built on the client loop. It is never refused for its size.
+   * Encodes a response that was built on the client event loop. It is never rejected for its size.
    *
-   * @param revision for the header; 0 leaves it out
+   * @param revision the header's revision; 0 omits it
    */
   public ReplyBuffer reply(MessageLite response, long revision) {
     ReplyBuffer reply = ReplyBuffer.toWrite(headers.encode(response, revision), budget);

@@ -23,14 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call of an RPC, from its metadata to its end: what {@link UnaryCall} and {@link StreamCall}
- * have in common. It decodes requests, writes replies, enforces the deadline and counts. A {@link
- * CallTransport} connects it to the client.
+ * One RPC call, from its metadata to its final status; the base class of {@link UnaryCall} and
+ * {@link StreamCall}. It decodes requests, writes responses, enforces the deadline and updates
+ * metrics. A {@link CallTransport} connects it to the client.
  *
- * <p>A call closes once, by its reply, its deadline or its client. Vert.x throws when a message is
- * written to a stream that the client has left, so the call drops everything after its end.
+ * <p>A call closes exactly once, when it responds, its deadline expires or its client leaves.
+ * Vert.x throws on a write to a stream that the client has left, so a closed call discards
+ * everything.
  *
- * <p>Confined to the client loop.
+ * <p>Confined to the client event loop.
  *
  * @param <Q> the request message
  */
@@ -49,13 +50,13 @@ public abstract class Call<Q extends Message> implements Origin {
   private Holder holder;
   private boolean goClient;
 
-  /** Not null while the {@link LeaderGate} holds the call. */
+  /** Non-null while the call waits in the {@link LeaderGate}. */
   private LeaderGate.@Nullable Waiter held;
 
   private boolean closed;
   private long beganNs;
 
-  /** What {@link DecodedRequests} counts for the requests that the service still has. */
+  /** The memory acquired from {@link DecodedRequests} for requests that the service still uses. */
   private long requestBytes;
 
   /** Request bytes not yet counted for the client, whose user is known only after decoding. */
@@ -66,7 +67,7 @@ public abstract class Call<Q extends Message> implements Origin {
   /**
    * Creates the call.
    *
-   * @param refusal what its metadata is refused with, or null
+   * @param refusal the error with which to reject the call because of its metadata, or null
    */
   Call(
       CallDispatcher calls,
@@ -118,7 +119,7 @@ public abstract class Call<Q extends Message> implements Origin {
     return context.credentials();
   }
 
-  /** Called once before the first message, when {@link #refusal} is settled. */
+  /** Called once before the first message, when {@link #refusal} is final. */
   abstract void onStart();
 
   /** Handles a request message. Not called after the call has closed. */
@@ -130,15 +131,15 @@ public abstract class Call<Q extends Message> implements Origin {
   /** Called once, when the call has closed for any reason. */
   abstract void onClosed();
 
-  /** Whether the call has no end of its own, like a watch: only the client ends it. */
+  /** Returns whether the call runs until the client ends it, as a watch does. */
   abstract boolean endless();
 
-  /** The text with which grpc-go begins a decoding error in this kind of call. */
+  /** Returns grpc-go's prefix for a decoding error in this kind of call. */
   abstract String decodeErrorPrefix();
 
   /**
-   * Starts the call and its deadline. The transport calls this once, when it is ready to report
-   * requests. The call may end before this returns.
+   * Starts the call and its deadline timer. The transport calls this once, when it is ready to
+   * deliver requests. The call may close before this method returns.
    */
   public final void start() {
     context.setOrigin(this);
@@ -148,7 +149,7 @@ public abstract class Call<Q extends Message> implements Origin {
     }
     calls.opened(this);
     if (closed) {
-      return; // the member is stopping
+      return; // The member is shutting down.
     }
     if (context.deadlineNs() != CallContext.NO_DEADLINE) {
       deadlineTimer =
@@ -175,10 +176,10 @@ public abstract class Call<Q extends Message> implements Origin {
   }
 
   /**
-   * Takes a request message from the client.
+   * Receives a request message from the client.
    *
-   * @param bytes encoded protobuf, uncompressed; the call keeps the array
-   * @param counted whether the transport counts the array as memory until the call closes
+   * @param bytes uncompressed, encoded protobuf; the call takes ownership of the array
+   * @param counted whether the transport accounts for the array's memory until the call closes
    */
   public final void receive(byte[] bytes, boolean counted) {
     if (closed) {
@@ -215,7 +216,7 @@ public abstract class Call<Q extends Message> implements Origin {
     uncountedBytes = 0;
   }
 
-  /** Returns the memory of the requests so far, which the service no longer needs. */
+  /** Releases the memory of all requests received so far, once the service no longer needs them. */
   final void releaseRequests() {
     if (requestBytes > 0) {
       calls.decodedRequests().release(requestBytes);
@@ -233,28 +234,27 @@ public abstract class Call<Q extends Message> implements Origin {
     }
   }
 
-  /** Ends the call because of a message above the limit, with the text of grpc-go. */
+  /** Ends the call because a message exceeds the size limit, with grpc-go's error text. */
   public final void refuseSize(long messageBytes) {
     refuseMessage(
         MooringError.MESSAGE_TOO_LARGE.error(
             " (" + messageBytes + " vs. " + calls.maxMessageBytes() + ")"));
   }
 
-  /** Reports that the client has sent its last request message. It may still read replies. */
+  /** Reports that the client has sent its last request message. It may still read responses. */
   public final void requestsEnded() {
     if (!closed) {
       onRequestEnd();
     }
   }
 
-  /** Reports that the client has cancelled the call or lost its connection. */
+  /** Reports that the client has canceled the call or lost its connection. */
   public final void clientLeft() {
     if (!closed) {
       close(GrpcStatus.CANCELLED);
     }
   }
 
-  /** Whether the call has ended. */
   public final boolean isClosed() {
     return closed;
   }
@@ -276,14 +276,14 @@ public abstract class Call<Q extends Message> implements Origin {
   }
 
   /**
-   * Returns why the call is refused for its metadata, or null. etcd's interceptors check this after
-   * the {@link LearnerGuard}.
+   * Returns the error with which to reject the call because of its metadata, or null. etcd's
+   * interceptors check this after the equivalent of {@link LearnerGuard}.
    */
   final @Nullable WireError refusal() {
     return refusal;
   }
 
-  /** Writes one message of a stream. Takes over the reply. */
+  /** Writes one stream message. Takes ownership of {@code reply}. */
   final void write(ReplyBuffer reply) {
     if (closed) {
       reply.close();
@@ -299,7 +299,10 @@ public abstract class Call<Q extends Message> implements Origin {
     }
   }
 
-  /** Writes a part of a stream's message, see {@link CallTransport#writePart}. Takes it over. */
+  /**
+   * Writes part of a stream message; see {@link CallTransport#writePart}. Takes ownership of {@code
+   * part}.
+   */
   final void writePart(ReplyBuffer part, int messageBytes) {
     if (closed) {
       part.close();
@@ -317,7 +320,10 @@ public abstract class Call<Q extends Message> implements Origin {
     }
   }
 
-  /** Writes the only message of a call and ends the call with status OK. Takes over the reply. */
+  /**
+   * Writes the call's only message and ends the call with status OK. Takes ownership of {@code
+   * reply}.
+   */
   final void finish(ReplyBuffer reply) {
     if (closed) {
       reply.close();
@@ -341,7 +347,8 @@ public abstract class Call<Q extends Message> implements Origin {
   }
 
   /**
-   * Ends the call at shutdown. The status would wait behind whatever a slow client has not read.
+   * Ends the call at shutdown. Resets the stream if the client is slow, because the status would be
+   * queued behind its unread data.
    */
   final void interrupt() {
     if (!closed && transport.full()) {
@@ -351,7 +358,7 @@ public abstract class Call<Q extends Message> implements Origin {
     }
   }
 
-  /** Ends the call with the error for a failure. */
+  /** Ends the call with the status that corresponds to {@code failure}. */
   final void finishAfter(Throwable failure) {
     holder.recordIfRefused(failure);
     finish(StatusMapper.errorOf(failure, route.method().path()));
@@ -371,7 +378,7 @@ public abstract class Call<Q extends Message> implements Origin {
   /**
    * Writes to the transport and turns an exception into a failed future. Vert.x throws if the
    * client has left and the call has not been notified yet. The exception must not reach the
-   * caller, which may be answering many calls in a loop.
+   * caller, which may be responding to many calls in a loop.
    */
   private static Future<Void> send(Supplier<Future<Void>> write) {
     try {
@@ -387,7 +394,10 @@ public abstract class Call<Q extends Message> implements Origin {
     holder.countSent(reply.size());
   }
 
-  /** Watches a reply that occupies memory until the client has taken it. */
+  /**
+   * Registers a response that occupies memory with {@link SlowReaders}, until the client has read
+   * it.
+   */
   private SlowReaders.@Nullable Reader watch(ReplyBuffer reply) {
     if (!reply.needsClose()) {
       return null;
@@ -396,7 +406,7 @@ public abstract class Call<Q extends Message> implements Origin {
     return calls.slowReaders().watch(reply.account(), timeoutNs, this::resetUnread);
   }
 
-  /** Ends the call at once, because its client does not take what was written. */
+  /** Aborts the call because its client is not reading. */
   final void resetUnread() {
     LOG.debug("a client is not reading its response");
     transport.reset();

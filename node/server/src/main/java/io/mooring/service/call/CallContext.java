@@ -5,10 +5,10 @@ import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import org.jspecify.annotations.Nullable;
 
-/** What a service knows about a call besides its message. */
+/** What a service knows about a call, apart from its message. */
 public sealed class CallContext {
 
-  /** The {@link #deadlineNs} of a call that may take any time. */
+  /** The {@link #deadlineNs} of a call without a deadline. */
   public static final long NO_DEADLINE = Long.MAX_VALUE;
 
   private final Loop loop;
@@ -19,7 +19,7 @@ public sealed class CallContext {
   private @Nullable Origin origin;
   private boolean healthCheck;
 
-  /** Creates the context of a call that has just arrived. */
+  /** Creates the context for a new call. */
   public CallContext(Loop loop, long deadlineNs, Credentials credentials, boolean requireLeader) {
     this.loop = loop;
     this.deadlineNs = deadlineNs;
@@ -27,44 +27,45 @@ public sealed class CallContext {
     this.requireLeader = requireLeader;
   }
 
-  /** The client loop of the call, on which its futures and replies complete. */
+  /** Returns the call's client event loop, on which its futures and responses complete. */
   public final Loop loop() {
     return loop;
   }
 
   /**
-   * The client's deadline on the loop's clock, or {@link #NO_DEADLINE}. The gRPC layer answers the
-   * client at the deadline; services pass it on so that no other component works for the call after
-   * that.
+   * Returns the client's deadline on the event loop's clock, or {@link #NO_DEADLINE}. The gRPC
+   * layer responds to the client at the deadline. Services pass it on so that other components also
+   * stop working on the call.
    */
   public final long deadlineNs() {
     return deadlineNs;
   }
 
-  /** What the client proves its user with; unchecked. */
+  /** Returns the client's credentials, which are not yet verified. */
   public final Credentials credentials() {
     return credentials;
   }
 
   /**
-   * Whether the call must fail while no leader is known (metadata {@code hasleader}). The gRPC
-   * layer checks this for each new call; long streams check it again with a {@link LeaderWatchdog}.
+   * Returns whether the call must fail while no leader is known (the {@code hasleader} metadata).
+   * The gRPC layer checks this for each new call, and long-lived streams recheck it with a {@link
+   * LeaderWatchdog}.
    */
   public final boolean requireLeader() {
     return requireLeader;
   }
 
-  /** The client's call that has caused this request; null for the member's own work. */
+  /** Returns the client call that caused this request, or null for the member's own work. */
   public final @Nullable Origin origin() {
     return origin;
   }
 
-  /** Returns the client whose share covers what the request holds. */
+  /** Returns the client that is charged for the request's resources. */
   public final Holder holder() {
     return origin == null ? Holder.MEMBER : origin.holder();
   }
 
-  /** Sets the {@link #origin}, before the context is passed to a service. */
+  /** Sets the {@link #origin}. Called before the context is passed to a service. */
   public final void setOrigin(Origin call) {
     origin = call;
   }
@@ -80,8 +81,8 @@ public sealed class CallContext {
   }
 
   /**
-   * Returns the context of a request with the same {@link #origin}, which goes on if this call is
-   * abandoned.
+   * Returns the context for a request that has the same {@link #origin}, but continues even if this
+   * call is abandoned.
    */
   public final CallContext derive(long otherDeadlineNs, Credentials as) {
     CallContext derived = new CallContext(loop, otherDeadlineNs, as, false);
@@ -90,21 +91,21 @@ public sealed class CallContext {
   }
 
   /**
-   * Marks the call as closed without a result: it was cancelled, has lost its connection, has
-   * passed its deadline or has failed. Its writes that have not left this member are dropped.
+   * Marks the call as closed without a result: it was canceled, lost its connection, exceeded its
+   * deadline or failed. Its writes that have not yet left this member are dropped.
    */
   public final void abandon() {
     abandoned = true;
   }
 
-  /** Whether the call has closed without a result. Any thread. */
+  /** Returns whether the call has closed without a result. Thread-safe. */
   public boolean isAbandoned() {
     return abandoned;
   }
 
   /**
-   * Returns the context of a request that the member makes on behalf of this call. It has no
-   * deadline of its own, and is abandoned with this call.
+   * Returns the context for a request that the member makes on behalf of this call. It has no
+   * deadline, and is abandoned together with this call.
    */
   public final CallContext subrequest(Credentials as) {
     CallContext subrequest = new Subrequest(this, as);
@@ -112,12 +113,15 @@ public sealed class CallContext {
     return subrequest;
   }
 
-  /** What its writes may take of the reserve of a full store; nothing for the call of a client. */
+  /**
+   * Returns the claim that this call's writes have on the reserve of a full store. An ordinary
+   * client call has none.
+   */
   public Reserve.Claim reserveClaim() {
     return Reserve.Claim.NONE;
   }
 
-  /** Returns this context with a claim on the reserve. */
+  /** Returns a copy of this context with the given claim on the reserve. */
   public final CallContext onReserve(Reserve.Claim claim) {
     CallContext claiming = new OnReserve(this, claim);
     claiming.origin = origin;
