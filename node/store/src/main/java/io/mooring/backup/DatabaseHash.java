@@ -11,8 +11,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the CRC-32C of all buckets of an {@link EtcdDatabase}, in slices. As in etcd, it leaves
- * out the entries that may differ between members with the same state.
+ * Computes the CRC-32C of all buckets in an {@link EtcdDatabase}, in slices. Like etcd, it omits
+ * the entries that may differ between members with the same state.
  */
 final class DatabaseHash implements EtcdDatabase.Sink, AutoCloseable {
 
@@ -50,7 +50,7 @@ final class DatabaseHash implements EtcdDatabase.Sink, AutoCloseable {
         new DatabaseListing(view, new SmallBuckets(view, clusterVersion), this, versions);
   }
 
-  /** Reads a slice. Returns the hash after the last one, and null before. */
+  /** Reads one slice. Returns the hash after the last slice, and null until then. */
   @Nullable Integer next() {
     return listing.next() ? crc.value() : null;
   }

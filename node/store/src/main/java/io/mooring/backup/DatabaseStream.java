@@ -16,21 +16,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link EtcdDatabase} as the messages of Maintenance.Snapshot: the pages of the database,
- * followed by their SHA-256. Only the output of one slice is in memory, which is about 1 MiB.
+ * Encodes an {@link EtcdDatabase} as Maintenance.Snapshot messages: the database pages, followed by
+ * their SHA-256. Only one slice's output, about 1 MiB, is in memory at a time.
  *
- * <p>The first page of the file names pages behind it, so the content is listed twice: once to
+ * <p>The file's first page refers to later pages, so the content is traversed twice: once to
  * compute the size, and once to write the pages.
  */
 final class DatabaseStream implements AutoCloseable {
 
-  /** The same as in etcd. */
+  /** Matches etcd's chunk size. */
   private static final int CHUNK_BYTES = 32 << 10;
 
-  /** Chunks per batch: enough to amortize the thread handoff, but quick for a loop to send. */
+  /**
+   * Chunks per batch: enough to amortize the thread handoff, but few enough for an event loop to
+   * send quickly.
+   */
   private static final int BATCH_CHUNKS = 8;
 
-  /** Upper bound for the tags, the lengths and the remaining size in a message. */
+  /** Upper bound on the size of a message's tags, lengths and remaining-bytes field. */
   private static final int FRAMING_BYTES = 64;
 
   private final EtcdDatabase database;
@@ -39,10 +42,10 @@ final class DatabaseStream implements AutoCloseable {
   private final MessageDigest digest = Digests.sha256();
   private final BoltSizer sizer = new BoltSizer();
 
-  /** The first passage; null after it. */
+  /** The first pass, which computes the size. Null when it is not running. */
   private @Nullable DatabaseListing sizing;
 
-  // The second passage.
+  // The second pass, which writes the pages.
   private @Nullable DatabaseListing writing;
   private @Nullable BoltWriter writer;
   private long fileBytes;
@@ -51,21 +54,23 @@ final class DatabaseStream implements AutoCloseable {
   private boolean written;
   private boolean digestTaken;
 
-  /** An encoded message, and the position of its part of the file. */
+  /** An encoded message, and the location of the file data within it. */
   private record Chunk(WireBuffer message, int blobOffset, int blobBytes) {}
 
   /**
    * Creates a stream.
    *
-   * @param database is closed with this object
-   * @param version for the messages, such as {@code 3.7.0}
+   * @param database closed together with this stream
+   * @param version the version to report in the messages, such as {@code 3.7.0}
    */
   DatabaseStream(EtcdDatabase database, String version) {
     this.database = database;
     this.version = version.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Does a slice of the work before the first chunk; returns whether it was the last. */
+  /**
+   * Runs one slice of the work that precedes the first chunk. Returns true when that work is done.
+   */
   boolean prepare() {
     DatabaseListing listing = sizing;
     if (listing == null) {
@@ -85,7 +90,10 @@ final class DatabaseStream implements AutoCloseable {
     return true;
   }
 
-  /** Returns the next messages. It reads slices until there is one, so it may block. */
+  /**
+   * Returns the next messages. May block, because it reads slices until at least one message is
+   * ready.
+   */
   OutgoingDatabase.Batch next() {
     Check.that(!digestTaken, "a chunk after the last");
     while (chunks.isEmpty() && !written) {

@@ -10,21 +10,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a view as the content of etcd's database: a real etcd starts on it with the same
- * keys, revisions, leases and users.
+ * Presents a view as the content of an etcd database. A real etcd started on it has the same keys,
+ * revisions, leases and users.
  *
- * <p>The bucket {@code key} has all versions by revision. Those from before the last compaction are
- * sorted first, see {@link #prepare}. After that the content can be listed any number of times.
- * {@link SmallBuckets} describes the other buckets.
+ * <p>The {@code key} bucket contains all versions in revision order. Versions from before the last
+ * compaction must first be sorted by {@link #prepare}. After that, the content can be listed any
+ * number of times. {@link SmallBuckets} describes the other buckets.
  *
- * <p>Everything runs in slices, one after the other, on any threads.
+ * <p>All work is done in slices, which run sequentially but may run on different threads.
  */
 final class EtcdDatabase implements AutoCloseable {
 
-  /** Entries that one slice lists. */
+  /** Maximum number of entries per slice. */
   private static final int SLICE_ENTRIES = 20_000;
 
-  /** Bytes of values after which a slice ends. */
+  /** A slice ends once its values reach this size. */
   private static final long SLICE_BYTES = 1 << 20;
 
   private final PinnedHistory pinned;
@@ -34,16 +34,16 @@ final class EtcdDatabase implements AutoCloseable {
   private final RevisionSorter sorter;
   private final StoredEntry entry = new StoredEntry();
 
-  /** The versions that are still to be sorted; null when there are none. */
+  /** The versions that remain to be sorted, or null if there are none. */
   private HistoryScan.@Nullable Keys unsorted;
 
-  /** Takes the content. Buckets and keys ascend, as unsigned bytes. */
+  /** Receives the content. Buckets and keys arrive in ascending unsigned byte order. */
   interface Sink {
 
-    /** Begins a bucket. */
+    /** Starts the next bucket. */
     void bucket(byte[] name);
 
-    /** Adds an entry to the bucket. The buffers are valid only during the call. */
+    /** Adds an entry to the current bucket. The buffers are valid only during the call. */
     void entry(ByteBuffer key, ByteBuffer value);
   }
 
@@ -63,7 +63,10 @@ final class EtcdDatabase implements AutoCloseable {
     this.unsorted = view.compactRevision() > 0 ? history.compactedVersions(this::sort) : null;
   }
 
-  /** Sorts a slice of the old versions; returns whether it was the last. */
+  /**
+   * Sorts one slice of the versions from before the last compaction. Returns true when all are
+   * sorted.
+   */
   boolean prepare() {
     if (unsorted != null && unsorted.next()) {
       unsorted = null;
@@ -77,7 +80,7 @@ final class EtcdDatabase implements AutoCloseable {
     return payload.remaining();
   }
 
-  /** Begins to list the content. */
+  /** Starts a pass over the content. */
   DatabaseListing list(Sink sink) {
     Check.that(unsorted == null, "a database whose old versions are not sorted");
     RevisionSorter.Cursor old = sorter.cursor();
@@ -107,7 +110,7 @@ final class EtcdDatabase implements AutoCloseable {
     return byteCount;
   }
 
-  /** Moves the deadline of the pin on the history. */
+  /** Extends the deadline of the history pin. */
   void extend(long deadlineNs) {
     pinned.extend(deadlineNs);
   }

@@ -7,15 +7,17 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the two parts of a history in slices: the versions of all keys at one revision, in the
- * order of the keys, and the changes after it, in the order of their revisions.
+ * Reads the two parts of a history in slices: the versions of all keys at one revision, in key
+ * order, and the subsequent changes, in revision order.
  */
 final class HistoryScan {
 
-  /** Records of a slice. Other reads get the thread after some 10 ms. */
+  /**
+   * Maximum number of records per slice, which frees the thread for other reads after about 10 ms.
+   */
   private static final int SLICE_RECORDS = 20_000;
 
-  /** Key and value bytes after which a slice ends. */
+  /** A slice ends once its keys and values reach this size. */
   private static final long SLICE_BYTES = 1 << 20;
 
   private static final byte[] FIRST_KEY = {0};
@@ -35,27 +37,25 @@ final class HistoryScan {
     return new Keys(compacted, at -> at.modRevision() == compacted ? 0 : sink.version(at));
   }
 
-  /** Takes the versions of keys. */
   interface VersionSink {
     /**
-     * Takes a version.
+     * Receives a version.
      *
-     * @return the bytes that were read of it
+     * @return the number of bytes read from it
      */
     long version(VersionCursor at);
   }
 
-  /** Takes changes. */
   interface ChangeSink {
     /**
-     * Takes a change.
+     * Receives a change.
      *
-     * @return the bytes that were read of it
+     * @return the number of bytes read from it
      */
     long change(ChangeCursor at);
   }
 
-  /** Position in the versions of all keys at a revision. */
+  /** A resumable scan of the versions of all keys at one revision. */
   final class Keys {
     private final long atRevision;
     private final VersionSink sink;
@@ -66,7 +66,7 @@ final class HistoryScan {
       this.sink = sink;
     }
 
-    /** Reads the next slice; returns whether it was the last. */
+    /** Reads the next slice. Returns true when the scan is done. */
     boolean next() {
       byte[] next =
           history.read(atRevision, snapshot -> slice(snapshot.range(from, null, atRevision)));
@@ -85,7 +85,7 @@ final class HistoryScan {
             int length = at.key().remaining();
             byte[] key = new byte[length];
             at.key().get(key);
-            return Arrays.copyOf(key, length + 1); // the lowest key above it
+            return Arrays.copyOf(key, length + 1); // the key's immediate successor
           }
         }
         return null;
@@ -93,7 +93,7 @@ final class HistoryScan {
     }
   }
 
-  /** Position in the changes of a range of revisions. */
+  /** A resumable scan of the changes in a revision range. */
   final class Changes {
     private final long toMain;
     private final ChangeSink sink;
@@ -107,7 +107,7 @@ final class HistoryScan {
       this.sink = sink;
     }
 
-    /** Reads the next slice; returns whether it was the last. */
+    /** Reads the next slice. Returns true when the scan is done. */
     boolean next() {
       return next.main() > toMain
           || history.read(next.main(), snapshot -> slice(history.changes(snapshot, next, toMain)));

@@ -7,22 +7,22 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * etcd's hash of all versions of all keys up to a revision. Equal hashes with equal compact
- * revisions mean equal stores, whether etcd or Mooring has computed them.
+ * etcd's hash of all versions of all keys up to a revision. Two stores with the same hash and
+ * compact revision are equal, whether etcd or Mooring computed the hashes.
  *
- * <p>The hash is the CRC-32C of the entries of etcd's bucket {@code key}, in the order of their
- * revisions. What compaction has removed must not count, and etcd removes it in the background.
- * Therefore etcd skips every version up to the compact revision that a compaction at the hashed
- * revision would remove, too. With C as compact and R as hashed revision, this leaves
+ * <p>The hash is the CRC-32C of the entries in etcd's {@code key} bucket, in revision order. It
+ * must exclude compacted versions, which etcd removes in the background. etcd therefore skips every
+ * version up to the compact revision that a compaction at the hashed revision would also remove.
+ * With compact revision C and hashed revision R, that leaves:
  *
  * <ol>
- *   <li>the versions up to C that can still be read at R; if no key exists at R, etcd does not
- *       skip, and those count that can be read at C;
- *   <li>all changes after C up to R, tombstones included.
+ *   <li>the versions up to C that are still visible at R. If no key exists at R, etcd skips
+ *       nothing, so the versions visible at C are hashed instead;
+ *   <li>all changes after C up to R, including tombstones.
  * </ol>
  *
  * @param hash unsigned
- * @param compactRevision of the store, -1 if it was never compacted
+ * @param compactRevision the store's compact revision, or -1 if it has never been compacted
  * @param revision the hashed revision
  */
 public record KvHash(int hash, long compactRevision, long revision) {
@@ -39,7 +39,7 @@ public record KvHash(int hash, long compactRevision, long revision) {
     private final HistoryScan history;
     private final HistoryScan.Changes changes;
 
-    /** Versions up to the compact revision; null when they are done. */
+    /** Scans the versions up to the compact revision. Null once that scan is done. */
     private HistoryScan.@Nullable Keys keys;
 
     private boolean keyFound;
@@ -62,7 +62,7 @@ public record KvHash(int hash, long compactRevision, long revision) {
       crc.append(ByteBuffer.wrap(BUCKET));
     }
 
-    /** Reads a slice. Returns the hash after the last one, and null before. */
+    /** Reads one slice. Returns the hash after the last slice, and null until then. */
     @Nullable KvHash next() {
       HistoryScan.Keys reading = keys;
       if (reading == null) {

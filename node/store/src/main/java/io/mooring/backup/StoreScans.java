@@ -27,18 +27,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the whole store for hashes and snapshots, in slices on the reader threads. Between two
- * slices other reads get their turn, and writes never wait. Shared by all client loops.
+ * Scans the whole store for hashes and backups, in slices on the reader threads. Other reads can
+ * run between slices, and writes never wait. Shared by all client event loops.
  */
 public final class StoreScans {
 
-  /** How long history is kept for a scan without a further slice. Slices wait only for threads. */
+  /**
+   * How long a scan's history stays pinned after a slice is submitted. A slice only ever waits for
+   * a free thread.
+   */
   private static final long PIN_NS = TimeUnit.MINUTES.toNanos(1);
 
-  /** When a closing is tried again that the readers had no place for. */
+  /** The delay before retrying a close that the reader pool rejected. */
   private static final long CLOSE_AGAIN_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Answers a call that finds no place, or whose view a compaction has just passed. */
+  /**
+   * The rejection for a call when no scan slot is free, or when a compaction has just passed its
+   * view.
+   */
   private static final BackPressure.Reason REFUSAL = BackPressure.Reason.STORE_SCANS;
 
   private final ReaderPool readers;
@@ -51,10 +57,10 @@ public final class StoreScans {
   private Rewrite rewrite = (loop, bytesBefore) -> Future.succeededFuture();
 
   /**
-   * Prepares the scans of a member.
+   * Creates the member's scanner.
    *
-   * @param memory counts what the scans sort; a single scan always runs
-   * @param directory for temporary files, which only large stores need
+   * @param memory accounts for the scans' sort buffers. One scan is always admitted
+   * @param directory where to create temporary files, which only large stores need
    */
   public StoreScans(
       Resources resources,
@@ -70,23 +76,28 @@ public final class StoreScans {
         (int) resources.smaller(Limits.STORE_SCAN_BYTES, Limits.STORE_SCAN_BYTES_HEAP_PART);
   }
 
-  /** Gives back the space that an engine cannot, by replacing it with a copy. */
+  /**
+   * Reclaims the space that an engine cannot release in place, by replacing the engine with a copy.
+   */
   public interface Rewrite {
     /**
-     * Completes on the loop; fails with an {@link EngineException}.
+     * Runs the rewrite. The future completes on {@code loop}, and fails with an {@link
+     * EngineException}.
      *
-     * @param bytesBefore size of the engine's files when the defragmentation began
+     * @param bytesBefore the size of the engine's files when the defragmentation began
      */
     Future<Void> run(Loop loop, long bytesBefore);
   }
 
-  /** Sets the second step of {@link #defragment}. Call it before the scans are shared. */
+  /**
+   * Sets the second step of {@link #defragment}. Must be called before this object is shared
+   * between threads.
+   */
   public StoreScans rewritingWith(Rewrite storeRewrite) {
     rewrite = storeRewrite;
     return this;
   }
 
-  /** Returns the durations of the scans. */
   public ScanMeter meter() {
     return meter;
   }
@@ -94,9 +105,9 @@ public final class StoreScans {
   /**
    * Computes etcd's HashKV.
    *
-   * @param loop the future completes there
-   * @param revision as the client sent it; 0 for the view's own
-   * @param ended whether the call has ended; asked on the loop before each slice
+   * @param loop the event loop on which the future completes
+   * @param revision as sent by the client; 0 means the view's revision
+   * @param ended whether the call has ended; checked on the event loop before each slice
    */
   public Future<KvHash> hash(Loop loop, View view, long revision, BooleanSupplier ended) {
     WireError refusal =
@@ -113,11 +124,12 @@ public final class StoreScans {
   }
 
   /**
-   * Computes etcd's Hash: the CRC-32C of its whole database, without what differs between members.
+   * Computes etcd's Hash: the CRC-32C of the whole database, excluding entries that differ between
+   * members.
    *
-   * @param loop the future completes there
-   * @param version of the cluster, such as {@code 3.7.0}
-   * @param ended whether the call has ended; asked on the loop before each slice
+   * @param loop the event loop on which the future completes
+   * @param version the cluster version, such as {@code 3.7.0}
+   * @param ended whether the call has ended; checked on the event loop before each slice
    */
   public Future<Integer> databaseHash(Loop loop, View view, String version, BooleanSupplier ended) {
     PinnedHistory history = open(loop, view, "Hash");
@@ -131,12 +143,13 @@ public final class StoreScans {
   }
 
   /**
-   * Begins a snapshot of a view, as a file that etcd can open. The store is verified first.
+   * Verifies the store, and then starts a backup of a view in a format that etcd can open.
    *
-   * @param loop the future completes there
-   * @param version for the messages, such as {@code 3.7.0}; the file names none
-   * @param ended whether the call has ended; asked on the loop before each slice
-   * @return once the size of the file is known; the caller closes it
+   * @param loop the event loop on which the future completes
+   * @param version the version to report in the messages, such as {@code 3.7.0}. The file itself
+   *     contains no version
+   * @param ended whether the call has ended; checked on the event loop before each slice
+   * @return the backup, once its size is known. The caller must close it
    */
   public Future<OutgoingDatabase> database(
       Loop loop, View view, String version, BooleanSupplier ended) {
@@ -163,16 +176,16 @@ public final class StoreScans {
   }
 
   /**
-   * Defragments the engine, which takes the place of a scan meanwhile.
+   * Defragments the engine, occupying a scan slot while it runs.
    *
-   * @param loop the future completes there
+   * @param loop the event loop on which the future completes
    */
   public Future<Void> defragment(Loop loop, View view) {
     if (running.incrementAndGet() > Limits.STORE_SCANS) {
       running.decrementAndGet();
       return Future.failedFuture(REFUSAL.exception());
     }
-    ReaderPool waiting = readers::offerCold; // there may be only two of the others
+    ReaderPool waiting = readers::offerCold; // there may be only two regular reader threads
     long beganNs = loop.nowNs();
     meter.defragmentationBegan();
     return waiting
@@ -186,7 +199,7 @@ public final class StoreScans {
             });
   }
 
-  /** Returns the previous size of the engine's files. */
+  /** Defragments the engine in place, and returns the previous size of its files. */
   private static long defragment(MvccEngine engine) {
     long bytesBefore = engine.stats().diskBytes();
     engine.defragment();
@@ -200,14 +213,14 @@ public final class StoreScans {
     return switch (e.kind()) {
       case FULL ->
           new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: " + e.getMessage()).exception();
-      case CLOSED -> REFUSAL.exception(); // a snapshot replaces it, or the member stops
+      case CLOSED -> REFUSAL.exception(); // a Raft snapshot replaced it, or the member is stopping
       case CORRUPT, IO, INCOMPATIBLE -> e;
     };
   }
 
   /**
-   * Closes a scan on a reader thread. A file system may need seconds to free a large temporary
-   * file, in which a loop would serve no client.
+   * Closes a scan on a reader thread. A file system may take seconds to free a large temporary
+   * file, which would stall every client of an event loop.
    */
   static void close(Loop loop, ReaderPool readers, Runnable close) {
     if (!readers.offer(close)) {
@@ -215,7 +228,7 @@ public final class StoreScans {
     }
   }
 
-  /** Takes a place for a scan and pins its history; null if there is no place. */
+  /** Acquires a scan slot and pins the view's history. Returns null if either is unavailable. */
   private @Nullable PinnedHistory open(Loop loop, View view, String owner) {
     if (running.incrementAndGet() > Limits.STORE_SCANS || !memory.tryAcquireOrFirst(memoryBytes)) {
       running.decrementAndGet();
@@ -234,7 +247,7 @@ public final class StoreScans {
     running.decrementAndGet();
   }
 
-  /** Runs slices until one returns a result, and closes the scan. */
+  /** Runs slices until one returns a result, and then closes the scan. */
   private <T> Future<T> run(
       Loop loop,
       BooleanSupplier ended,
@@ -245,7 +258,7 @@ public final class StoreScans {
         () -> {
           T result = slice.get();
           if (result != null) {
-            close.run(); // at once, so that the client's next call finds a place
+            close.run(); // immediately, so that the client's next call finds a free slot
           }
           return result;
         };

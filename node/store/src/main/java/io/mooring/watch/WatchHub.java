@@ -26,18 +26,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers events to all watchers of one client loop. The apply thread offers batches of events
- * through a bounded mailbox; the hub's revision is the last one that it has delivered. Synced
- * watchers are at that revision. A watcher that cannot take an event when it arrives becomes
- * unsynced and reads the event from the engine later, so nothing is buffered for it.
+ * Delivers events to all watchers on one client event loop. The apply thread offers event batches
+ * through a bounded mailbox. The hub's revision is the last one that it has delivered, and all
+ * synced watchers are at that revision. A watcher that cannot accept an event when it arrives
+ * becomes unsynced and reads the event from the engine later, so nothing is buffered for it.
  *
- * <p>When the mailbox is full, a batch is dropped. The hub notices the gap, moves to the newest
- * revision, and all watchers read the missing events from the engine: no event is lost, and no
- * write waits.
+ * <p>If the mailbox is full, the batch is dropped. The hub then detects the gap and skips to the
+ * latest revision, and all watchers read the missing events from the engine. No event is lost, and
+ * no write has to wait.
  */
 public final class WatchHub implements EventSink {
 
-  /** The golden ratio of 2^64: its multiples are spread evenly over all numbers. */
+  /** 2^64 divided by the golden ratio. Its multiples are spread evenly over the range of a long. */
   private static final long SPREAD_STEP = 0x9e3779b97f4a7c15L;
 
   private final Loop loop;
@@ -64,31 +64,34 @@ public final class WatchHub implements EventSink {
   private final WatchMeter meter = new WatchMeter();
   private long revision;
 
-  /** Number of revisions of the backlog's first batch that have been delivered. */
+  /** The number of revisions already processed in the backlog's first batch. */
   private int backlogPosition;
 
-  /** Number of events that the watchers together want of the newest revision. */
+  /** The number of events in the current revision that watchers want, counted once per watcher. */
   private int wantedEvents;
 
-  /** Whether the matched watchers want too much to get it now; they catch up instead. */
+  /**
+   * Whether the matched events are too many or too large to deliver directly, so that their
+   * watchers must catch up instead.
+   */
   private boolean oversized;
 
-  /** Number of matched watchers that have been served. */
+  /** The number of matched watchers that have been served. */
   private int writtenWatchers;
 
-  /** Number of streams since the start. */
+  /** The number of streams opened since startup. */
   private long openedStreams;
 
   private final CoalescingTask nextDrain;
   private final CoalescingTask nextCatchUp;
 
   /**
-   * Creates a hub; the caller registers it with the apply driver, then calls {@link #start}.
+   * Creates a hub. The caller must register it with the apply driver, and then call {@link #start}.
    *
-   * @param latestView supplies the newest view of this member; a view is published before its
-   *     events are offered
-   * @param readers threads that read history
-   * @param pins pins of the engine, to keep history readable
+   * @param latestView supplies this member's latest view. A view is published before its events are
+   *     offered
+   * @param readers the threads that read history
+   * @param pins the engine's pin registry, for keeping history readable
    */
   public WatchHub(
       Loop loop,
@@ -112,20 +115,23 @@ public final class WatchHub implements EventSink {
     this.nextCatchUp = CoalescingTask.soon(loop, catchUp::startReads);
   }
 
-  /** Moves to the member's revision, because earlier events were not offered to this hub. */
+  /**
+   * Skips to the member's current revision, because earlier events were not offered to this hub.
+   */
   public void start() {
     skipTo(latestView.get().revision());
   }
 
-  /** Opens a session for a new stream. On the hub's loop. */
+  /** Opens a session for a new stream. Must be called on the hub's event loop. */
   public WatchSession open(WatchStream stream) {
     Check.that(loop.isCurrent(), "a hub was used outside of its loop");
-    // Streams that open together get different intervals, so that not all notify at once.
+    // Add jitter, so that streams that open together do not all send progress notifications at the
+    // same time.
     long spread = openedStreams++ * SPREAD_STEP & Long.MAX_VALUE;
     long extraNs = spread % Math.max(1, limits.progressNotifyNs() / 10);
     if (streamCount.incrementAndGet() == 1) {
-      // In this order no event is missed: after the increment batches are queued again, and the
-      // view includes all earlier ones.
+      // This order misses no event: batches are queued again after the increment, and the view
+      // includes all earlier ones.
       skipTo(latestView.get().revision());
     }
     WatchSession session =
@@ -137,13 +143,14 @@ public final class WatchHub implements EventSink {
   @Override
   public boolean offer(EventBatch batch) {
     if (streamCount.get() == 0) {
-      return true; // a later stream starts at a later view
+      return true; // a future stream will start from a newer view
     }
     if (batch.view().revision() == batch.fromRevision() && batch.revisions().isEmpty()) {
-      return true; // such as the grant of a lease: not worth a wake-up
+      return true; // no key changed, as for a lease grant, so skip the wakeup
     }
     long bytes = sizeBytes(batch);
-    // An idle hub accepts even a batch above the limit; otherwise it could never be delivered.
+    // An idle hub accepts even a batch that exceeds the limit, which otherwise could never be
+    // delivered.
     if (queueMemory.tryAcquireOrFirst(bytes)) {
       if (mailbox.offer(batch)) {
         queuedEvents.addAndGet(eventCount(batch));
@@ -162,32 +169,32 @@ public final class WatchHub implements EventSink {
     return prevKvCount.get() > 0;
   }
 
-  /** Number of watchers in any state. Any thread. */
+  /** Returns the number of watchers in any state. May be called on any thread. */
   public int watcherCount() {
     return watcherCount.get();
   }
 
-  /** Number of synced watchers. Any thread. */
+  /** Returns the number of synced watchers. May be called on any thread. */
   public int syncedCount() {
     return syncedCount.get();
   }
 
-  /** Number of open streams. Any thread. */
+  /** Returns the number of open streams. May be called on any thread. */
   public int streamCount() {
     return streamCount.get();
   }
 
-  /** Counters and times of responses, for metrics. Any thread. */
+  /** Returns the response metrics. May be called on any thread. */
   public WatchMeter meter() {
     return meter;
   }
 
-  /** Events that wait for the hub. Any thread. */
+  /** Returns the number of events queued for the hub. May be called on any thread. */
   public long queuedEvents() {
     return queuedEvents.get();
   }
 
-  /** Bytes of events that wait for the hub. Any thread. */
+  /** Returns the size of the events queued for the hub. May be called on any thread. */
   public long queuedBytes() {
     return queueMemory.usedBytes();
   }
@@ -219,9 +226,9 @@ public final class WatchHub implements EventSink {
   }
 
   /**
-   * Finds the synced watchers that want the next revisions of the backlog, at most as many as a
-   * read of history returns. Each watcher gets its events in one response: a response costs far
-   * more than an event, and under load many revisions wait.
+   * Matches the next revisions in the backlog with the synced watchers, up to the same limits as a
+   * history read. Each watcher receives all its events in one response, because a response costs
+   * far more than an event, and many revisions queue up under load.
    */
   private void matchBacklog() {
     int revisions = 0;
@@ -256,9 +263,9 @@ public final class WatchHub implements EventSink {
   }
 
   /**
-   * Finds the synced watchers that want a revision.
+   * Matches a revision with the synced watchers.
    *
-   * @return number of events that they want together
+   * @return the number of matched events, counted once per watcher
    */
   private int match(RevisionEvents events) {
     revision = events.revision();
@@ -281,10 +288,10 @@ public final class WatchHub implements EventSink {
   }
 
   /**
-   * Writes the events of matched watchers.
+   * Writes the matched watchers' events.
    *
-   * @param limit number of watchers after which it ends; the others follow in the next turn, so
-   *     that the first ones need not wait until a large fan-out is complete
+   * @param limit the maximum number of watchers to serve. The rest are served in the next task, so
+   *     that the first ones need not wait for a large fan-out to finish
    */
   private void writeMatched(int limit) {
     int end = (int) Math.min(matched.size(), (long) writtenWatchers + limit);
@@ -304,12 +311,13 @@ public final class WatchHub implements EventSink {
   /**
    * Writes a watcher's pending events, or makes it unsynced so that it reads them later.
    *
-   * @param defer whether enough watchers have been served; the others read the events from memory,
-   *     so that watchers of further revisions need not wait for all of them
+   * @param defer whether to leave the events to catch-up. After enough watchers have been served,
+   *     the rest read the events from memory, so that watchers of later revisions need not wait for
+   *     all of them
    */
   private void writeOrDefer(Watcher watcher, boolean defer) {
     if (watcher.state() != Watcher.State.SYNCED) {
-      return; // its stream closed when another watcher's response was written
+      return; // its stream closed while another watcher's response was being written
     }
     if (defer
         || watcher.lacksPrevKv()
@@ -320,7 +328,7 @@ public final class WatchHub implements EventSink {
 
   private void match(Watcher watcher, SharedEvent event) {
     if (oversized && !watcher.pending().isEmpty()) {
-      return; // the first event tells from where it catches up
+      return; // only the first event is needed, to know where catch-up starts
     }
     if (event.revision() >= watcher.minRevision() && watcher.wants(event.change())) {
       oversized |= ++wantedEvents > limits.maxPendingEvents();
@@ -330,22 +338,25 @@ public final class WatchHub implements EventSink {
     }
   }
 
-  /** Moves to a revision without its events; the synced watchers must read them from the engine. */
+  /**
+   * Skips to a revision without delivering its events. Synced watchers must read them from the
+   * engine.
+   */
   private void skipTo(long target) {
     skipTo(target, null);
   }
 
   /**
-   * Moves to a revision without its events.
+   * Skips to a revision without delivering its events.
    *
-   * @param changed has all keys that have changed, so that watchers of others stay synced; null if
-   *     they are not known
+   * @param changed a range that contains all changed keys, so that watchers of other keys stay
+   *     synced; null if the keys are unknown
    */
   private void skipTo(long target, @Nullable KeyRange changed) {
     if (target <= revision) {
       return;
     }
-    writeMatched(Integer.MAX_VALUE); // those that read from the engine continue behind these
+    writeMatched(Integer.MAX_VALUE); // flush first, because catch-up resumes after these events
     long first = revision + 1;
     revision = target;
     recentEvents.reset(target + 1);
@@ -367,7 +378,7 @@ public final class WatchHub implements EventSink {
     for (EventBatch batch : backlog) {
       countDequeued(batch);
     }
-    backlog.clear(); // the newest view includes all of it
+    backlog.clear(); // the latest view covers all of it
     backlogPosition = 0;
     skipTo(latestView.get().revision());
     answerProgressRequests();
@@ -408,7 +419,7 @@ public final class WatchHub implements EventSink {
     return size;
   }
 
-  /** The client loop that the hub belongs to. */
+  /** Returns the hub's client event loop. */
   public Loop loop() {
     return loop;
   }
@@ -443,17 +454,22 @@ public final class WatchHub implements EventSink {
     return latestView.get();
   }
 
-  /** The last revision that was matched with the synced watchers, and is or will be delivered. */
+  /**
+   * Returns the last revision that was matched with the synced watchers. It has been or will be
+   * delivered.
+   */
   long revision() {
     return revision;
   }
 
-  /** Whether all synced watchers have been sent what they want up to a revision. */
+  /** Returns whether all synced watchers have been sent their events up to a revision. */
   boolean isDelivered(long upTo) {
     return upTo <= revision && matched.isEmpty();
   }
 
-  /** The member's revision; the hub may be a few turns behind it. */
+  /**
+   * Returns the member's current revision. The hub may be a few event loop iterations behind it.
+   */
   long currentRevision() {
     return Math.max(revision, latestView.get().revision());
   }
@@ -462,7 +478,9 @@ public final class WatchHub implements EventSink {
     return latestView.get().compactRevision();
   }
 
-  /** Counts a new watcher, whose memory is reserved already and which is in no tree yet. */
+  /**
+   * Counts a new watcher. Its memory must already be reserved, and it must not be in any tree yet.
+   */
   void watcherCreated(Watcher watcher) {
     watcherCount.incrementAndGet();
     if (watcher.spec().prevKv()) {
@@ -470,7 +488,9 @@ public final class WatchHub implements EventSink {
     }
   }
 
-  /** Makes a watcher synced or unsynced, as its position demands; it is in no tree. */
+  /**
+   * Adds a watcher as synced or unsynced, depending on its position. It must not be in any tree.
+   */
   void add(Watcher watcher) {
     if (watcher.minRevision() > revision) {
       addSynced(watcher);
@@ -479,13 +499,13 @@ public final class WatchHub implements EventSink {
     }
   }
 
-  /** Makes a watcher synced; it is in no tree. */
+  /** Adds a watcher as synced. It must not be in any tree. */
   void addSynced(Watcher watcher) {
     watcher.becomeSynced(synced);
     syncedCount.incrementAndGet();
   }
 
-  /** Makes a watcher unsynced, so that it reads history; it is in no tree. */
+  /** Adds a watcher as unsynced, so that it reads history. It must not be in any tree. */
   void addUnsynced(Watcher watcher) {
     if (watcher.session().outbox().full()) {
       watcher.session().block(watcher);
@@ -505,7 +525,7 @@ public final class WatchHub implements EventSink {
     }
   }
 
-  /** Answers the progress requests of a session as soon as the hub has reached their revision. */
+  /** Responds to a session's progress requests as soon as the hub reaches their revision. */
   void answerProgressLater(WatchSession session) {
     if (!progressRequests.contains(session)) {
       progressRequests.add(session);
