@@ -91,8 +91,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the client URLs and the metrics URLs serve: it gives the parts of a running member to a
- * {@link ServiceFactory}, and routes gRPC and HTTP to the services of each client loop.
+ * Builds the handlers for the client and metrics URLs. It passes a running member's components to a
+ * {@link ServiceFactory}, and routes gRPC and HTTP requests to each client event loop's services.
  */
 final class ClientApi {
 
@@ -124,13 +124,13 @@ final class ClientApi {
   private final MemberActivity activity = new MemberActivity(hubs);
   private final long startedNs = System.nanoTime();
 
-  /** Null until a console needs them: that of this member, or of another. */
+  /** Created lazily, when this member's console or another member's first needs them. */
   private final AtomicReference<@Nullable ClusterParts> clusterParts = new AtomicReference<>();
 
   /**
-   * Prepares the services, and registers their metrics.
+   * Prepares the services and registers their metrics.
    *
-   * @param core a member that has started
+   * @param core the core of a member that has already started
    */
   ClientApi(
       MemberCore core,
@@ -201,7 +201,9 @@ final class ClientApi {
     ProcessMetrics.register(metrics, delays);
   }
 
-  /** Builds the services of a client loop. Called on that loop, before it listens. */
+  /**
+   * Builds the services for a client event loop. Called on that loop before it starts listening.
+   */
   ClientHandlers handlersOf(VertxLoop loop) {
     int number = nextLoop.getAndIncrement();
     delays.add(LoopDelay.of("client-" + number, loop));
@@ -288,7 +290,7 @@ final class ClientApi {
     return registry;
   }
 
-  /** Builds the handler of the metrics URLs. */
+  /** Builds the handler for the metrics URLs. */
   Handler<HttpServerRequest> metricsHandler(VertxLoop loop) {
     return new HttpRouter(
         vertx, pagesOf(loop, opened.loops.connections()::listening)::addMonitoringTo);
@@ -303,12 +305,14 @@ final class ClientApi {
         new DebugVariables(member.memberId(), consensus, consensus.links()));
   }
 
-  /** Builds the service for requests that another member forwards to this one as leader. */
+  /**
+   * Builds the service for requests that followers forward to this member when it is the leader.
+   */
   ClusterService clusterService() {
     return services.clusterService(services.core(core.raftLoop()), administration);
   }
 
-  /** Builds the service that answers newcomers, whose changes the audit log records. */
+  /** Builds the service that handles join requests. Its membership changes are audited. */
   JoinService joinService() {
     JoinService joins = Newcomers.service(core);
     if (opened.config.audit().file() != null) {
@@ -318,7 +322,7 @@ final class ClientApi {
     return joins;
   }
 
-  /** Responds to a question of another member's console. On the peer loop. */
+  /** Responds to a peer query from another member's console. Called on the peer event loop. */
   Future<StringValue> inquire(StringValue question, PeerMethod.Call call) {
     return clusterParts()
         .inquiries()
@@ -326,7 +330,7 @@ final class ClientApi {
         .map(StringValue::of);
   }
 
-  /** Any loop. Of two that make the parts at the same time, both get those of the first. */
+  /** Thread-safe. If two event loops race to create the parts, both get the first instance. */
   private ClusterParts clusterParts() {
     return Objects.requireNonNull(
         clusterParts.updateAndGet(made -> made == null ? newClusterParts() : made));
