@@ -49,11 +49,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 
-/** All commands beside the start of a member. */
+/** Lists and dispatches all subcommands except {@code start}. */
 @CommandLine.Command(name = "mooring")
 public final class Commands {
 
-  /** A line of the overview: one command, or a few that belong together. */
+  /** One line of the help overview, for a single command or a few related ones. */
   private record Line(String summary, List<Class<?>> commands) {
     Line(String summary, Class<?>... commands) {
       this(summary, List.of(commands));
@@ -66,7 +66,7 @@ public final class Commands {
     }
   }
 
-  /** In the order of the overview, which has to fit 48 lines of 80 columns. */
+  /** The commands in help overview order. The overview must fit in 48 lines of 80 columns. */
   private static final List<Group> GROUPS =
       List.of(
           new Group(
@@ -148,7 +148,7 @@ public final class Commands {
                   VersionCommand.class,
                   HelpCommand.class)));
 
-  /** Those of the overview, and the hidden one that the launcher runs. */
+  /** The commands in the overview, plus the hidden one that the launcher runs. */
   private static final List<Class<?>> ALL =
       Stream.<Class<?>>concat(
               GROUPS.stream()
@@ -157,7 +157,10 @@ public final class Commands {
               Stream.of(RehearseCommand.class))
           .toList();
 
-  /** What other programs call these commands. The nearest spelling would mislead: get for set. */
+  /**
+   * Maps other tools' command names to ours. A spelling suggestion would mislead here, for example
+   * by proposing {@code get} for {@code set}.
+   */
   private static final Map<String, String> OTHER_NAMES =
       Map.of(
           "set", "put",
@@ -173,10 +176,10 @@ public final class Commands {
   private Commands() {}
 
   /**
-   * Parses a command line and runs its command.
+   * Parses a command line and runs its command. The command's exceptions propagate.
    *
-   * @param words the name of the command, optionally after global options, and its arguments
-   * @return as {@link Command#run}, whose exceptions pass
+   * @param words any global options, then the command name and its arguments
+   * @return the result of {@link Command#run}
    */
   public static int run(List<String> words, Invocation invocation) {
     int at = GlobalOptions.skip(words);
@@ -229,13 +232,13 @@ public final class Commands {
     return out.toString();
   }
 
-  /** Returns the model of the whole program. */
+  /** Returns the picocli model of all commands. */
   static CommandLine model() {
     return Parser.model(new Commands(), ALL);
   }
 
   /**
-   * Returns the model of a program with only one command, which is much quicker to build.
+   * Returns a picocli model that contains only the named command, which is much faster to build.
    *
    * @throws UsageException if there is no such command
    */

@@ -11,12 +11,12 @@ public final class Table {
 
   private final List<List<String>> rows = new ArrayList<>();
 
-  /** Begins a table with the titles of its columns. */
+  /** Creates a table with the given column titles. */
   public Table(String... titles) {
     rows.add(List.of(titles));
   }
 
-  /** Adds a row. An empty cell shows a dash, and so do those that are missing at its end. */
+  /** Adds a row. Empty cells and missing trailing cells are shown as a dash. */
   public void add(List<String> cells) {
     addEscaped(cells.stream().map(SafeText::of).toList());
   }
@@ -31,7 +31,7 @@ public final class Table {
     rows.add(row);
   }
 
-  /** Returns the lines, each with a newline. */
+  /** Returns the formatted table. Every line ends with a newline. */
   @Override
   public String toString() {
     int[] widths = new int[rows.get(0).size()];
