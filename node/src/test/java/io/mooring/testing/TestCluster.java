@@ -44,6 +44,9 @@ import org.jspecify.annotations.Nullable;
  * A cluster inside the JVM of a test, by default on the memory engine. Its members are known by
  * their names, which are also their tags. They can stop, return and join, and a test controls their
  * clocks, network and disks. {@code ServerCluster} has members in processes.
+ *
+ * <p>A running member that exits fails the test, unless {@code remove} caused it or {@code
+ * awaitEnd} expected it.
  */
 public final class TestCluster implements AutoCloseable {
 

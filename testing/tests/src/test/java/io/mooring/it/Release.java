@@ -19,7 +19,7 @@ public enum Release {
   /** The first whose backups stay readable. */
   FIRST_PROTOCOL("a915225d"),
 
-  /** The first that can separate values from their keys, in format 3 of the engines. */
+  /** Version 0.1.0, the first that can separate values from their keys, in engine format 3. */
   SEPARATE_VALUES("fd4ad8f6"),
 
   /** The first with health checks and namespaces in the registry's values, and with dialects. */
