@@ -3,6 +3,7 @@ package io.mooring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpServer;
 import io.mooring.base.StartException;
 import io.mooring.client.MooringClient;
 import io.mooring.client.ServiceInstance;
@@ -10,9 +11,12 @@ import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestNode;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -78,6 +82,30 @@ class ServicesCommandTest {
     api.call("POST renew", "{'service':'cart','id':'a','status':'critical','reason':'no disk'}");
     assertThat(terminal.output("services")).contains("(no disk)");
     assertThat(listed("services", "reason")).containsExactly("no disk");
+  }
+
+  @Test
+  void theNotesOnDeparturesDoNotRetryAnEndpointThatHasFailed() throws IOException {
+    start();
+    api.put("/services/pay/a", "{'Addr':'h:1'}", 0);
+    api.delete("/services/pay/a");
+    List<String> paths = new CopyOnWriteArrayList<>();
+    HttpServer broken = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    broken.createContext(
+        "/catalogue/",
+        exchange -> {
+          paths.add(exchange.getRequestURI().getPath());
+          exchange.close();
+        });
+    broken.start();
+    try {
+      String endpoints = "127.0.0.1:" + broken.getAddress().getPort() + ",127.0.0.1:" + api.port();
+      assertThat(terminal.run("services pay --endpoints " + endpoints)).isEqualTo(3);
+    } finally {
+      broken.stop(0);
+    }
+    assertThat(terminal.err()).contains("a left at");
+    assertThat(paths).containsOnly("/catalogue/v1/prefixes");
   }
 
   @Test

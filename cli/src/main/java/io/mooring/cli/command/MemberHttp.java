@@ -1,7 +1,6 @@
 package io.mooring.cli.command;
 
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
-import io.mooring.client.internal.Endpoint;
 import io.mooring.client.internal.Rpc;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.net.tls.ClientTls;
@@ -55,10 +54,7 @@ public final class MemberHttp {
     int timeoutMs = (int) Math.max(1, Math.min(Integer.MAX_VALUE, timeout.toMillis()));
     IOException failure = new IOException("this API is not available over a Unix socket");
     String failed = null;
-    for (String url : cluster.endpoints()) {
-      if (Endpoint.parse(url, false).socketPath() != null) {
-        continue;
-      }
+    for (String url : cluster.httpEndpoints()) {
       if (failed != null) {
         onSkip.accept(failed);
       }
@@ -71,6 +67,7 @@ public final class MemberHttp {
           response.setRequestProperty("Authorization", authorization(cluster, login));
           write(response, body).getResponseCode();
         }
+        cluster.preferHttpEndpoint(url);
         return response;
       } catch (IOException e) {
         failure = e;

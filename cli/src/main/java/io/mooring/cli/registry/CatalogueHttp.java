@@ -109,7 +109,8 @@ final class CatalogueHttp {
   }
 
   private static String query(Namespace namespace, Map<String, String> filter) {
-    StringBuilder query = new StringBuilder("?limit=1000&namespace=" + namespace.name());
+    StringBuilder query = new StringBuilder("?namespace=" + namespace.name());
+    query.append(filter.containsKey("limit") ? "" : "&limit=1000");
     filter.forEach((name, value) -> query.append(parameter(name, value)));
     return query.toString();
   }

@@ -29,7 +29,11 @@ final class DepartureList {
   private DepartureList(JsonObject response) {
     this.response = response;
     this.rows =
-        response.getJsonArray("changes").stream().map(each -> row((JsonObject) each)).toList();
+        response.getJsonArray("changes").stream()
+            .map(JsonObject.class::cast)
+            .filter(change -> change.containsKey("cause"))
+            .map(DepartureList::row)
+            .toList();
   }
 
   /**
@@ -43,6 +47,17 @@ final class DepartureList {
     if (service != null) {
       filter.put("service", service);
     }
+    return new DepartureList(
+        CatalogueHttp.firstPage(cluster, "changes", namespace, filter, timeout));
+  }
+
+  /**
+   * Returns the departures among a service's latest changes. Unlike {@link #read}, this does not
+   * make the member wait for the other members.
+   */
+  static DepartureList readLatest(
+      RemoteCluster cluster, Namespace namespace, String service, Duration timeout) {
+    Map<String, String> filter = Map.of("service", service, "limit", "100");
     return new DepartureList(
         CatalogueHttp.firstPage(cluster, "changes", namespace, filter, timeout));
   }

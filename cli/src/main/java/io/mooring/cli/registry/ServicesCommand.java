@@ -81,7 +81,8 @@ public final class ServicesCommand extends ClientCommand {
       if (prefixes != null) {
         invocation.noteIgnored("--catalogue-prefixes", "the member's own catalog is listed");
       }
-      departures(cluster).print(invocation, json());
+      DepartureList.read(cluster, namespace.get(), name, cluster.transport().timeout())
+          .print(invocation, json());
       return 0;
     }
     Optional<List<String>> added =
@@ -112,20 +113,18 @@ public final class ServicesCommand extends ClientCommand {
                   + " own; see --catalogue-prefixes");
     }
     print(rows, invocation);
-    if (name != null && !json()) {
-      noteDepartures(cluster, rows, invocation);
+    // Query only a member that has just responded, so that the notes add no timeout.
+    if (name != null && !json() && prefixes == null && added.isPresent()) {
+      noteDepartures(cluster, name, rows, invocation);
     }
     return rows.isEmpty() && name != null ? NOT_FOUND : 0;
   }
 
-  private DepartureList departures(RemoteCluster cluster) {
-    return DepartureList.read(cluster, namespace.get(), name, cluster.transport().timeout());
-  }
-
   private void noteDepartures(
-      RemoteCluster cluster, List<InstanceRow> rows, Invocation invocation) {
+      RemoteCluster cluster, String service, List<InstanceRow> rows, Invocation invocation) {
     try {
-      departures(cluster).printNotes(invocation, rows);
+      DepartureList.readLatest(cluster, namespace.get(), service, cluster.transport().timeout())
+          .printNotes(invocation, rows);
     } catch (MooringException | StartException unavailable) {
       // The notes are optional, and etcd has no catalog API. --departed reports the error.
     }

@@ -24,6 +24,7 @@ import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +45,7 @@ public final class RemoteCluster implements AutoCloseable {
   private final @Nullable ClientTls tls;
   private final @Nullable AuthenticateRequest login;
   private final MooringClient client;
+  private volatile String lastHttpEndpoint = "";
 
   /** The cluster did not respond, or cannot handle the request right now. A retry may succeed. */
   public static final class UnavailableException extends StartException {
@@ -168,6 +170,21 @@ public final class RemoteCluster implements AutoCloseable {
   /** Returns the endpoints' URLs. */
   public List<String> endpoints() {
     return endpoints.stream().map(Endpoint::toString).toList();
+  }
+
+  /** Returns the URLs to try for an HTTP request, starting with the last one that responded. */
+  public List<String> httpEndpoints() {
+    String last = lastHttpEndpoint;
+    return endpoints.stream()
+        .filter(endpoint -> endpoint.socketPath() == null)
+        .map(Endpoint::toString)
+        .sorted(Comparator.comparing(url -> !url.equals(last)))
+        .toList();
+  }
+
+  /** Records that an endpoint has responded to an HTTP request. */
+  public void preferHttpEndpoint(String url) {
+    lastHttpEndpoint = url;
   }
 
   /** Sends a raw etcd request, and waits for the response like {@link #await}. */

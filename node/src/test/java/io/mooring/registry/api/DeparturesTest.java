@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.client.MooringClient;
 import io.mooring.client.ServiceInstance;
+import io.mooring.member.control.ControlledMember;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestCluster;
@@ -55,6 +56,19 @@ class DeparturesTest {
         assertThat(new CatalogueClient(cluster.clientPort(name)).get(DEPARTED).getValue("changes"))
             .as(name)
             .isEqualTo(before.getValue("changes"));
+      }
+
+      cluster.lead("a");
+      CatalogueClient restarted = new CatalogueClient(cluster.clientPort("a"));
+      until(() -> restarted.get(DEPARTED).getJsonArray("unresponsive").isEmpty());
+      ControlledMember hung = cluster.all().get(2);
+      hung.pause();
+      try {
+        assertThat(restarted.get("changes").getJsonArray("unresponsive"))
+            .as("an ordinary list does not wait for a member that has nothing to add")
+            .isEmpty();
+      } finally {
+        hung.resume();
       }
     }
   }

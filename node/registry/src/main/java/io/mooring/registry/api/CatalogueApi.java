@@ -85,7 +85,11 @@ public final class CatalogueApi {
     // Authenticate first, so that only users can cause queries to other members.
     return service
         .reader(context)
-        .compose(user -> shared.departures().pull(loop))
+        .compose(
+            user ->
+                arguments.isTrue("departed")
+                    ? shared.departures().pull(loop)
+                    : shared.departures().pullMissed(loop))
         .compose(
             unresponsive ->
                 list(

@@ -18,6 +18,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -79,12 +80,25 @@ public final class DepartureSync {
    * @return the names of the members that did not respond; never fails
    */
   public Future<List<String>> pull(Loop caller) {
+    return pull(caller, Peer::pull);
+  }
+
+  /**
+   * Like {@link #pull(Loop)}, but waits only for the members that have not responded since the
+   * catalog last reloaded. This member has applied all later deletes itself, so an unresponsive
+   * member need not delay the caller.
+   */
+  Future<List<String>> pullMissed(Loop caller) {
+    return pull(caller, Peer::pullMissed);
+  }
+
+  private Future<List<String>> pull(Loop caller, Function<Peer, Future<Void>> pull) {
     Promise<List<String>> unresponsive = caller.promise();
-    loop.execute(() -> pullAll().onComplete(unresponsive));
+    loop.execute(() -> pullAll(pull).onComplete(unresponsive));
     return unresponsive.future();
   }
 
-  private Future<List<String>> pullAll() {
+  private Future<List<String>> pullAll(Function<Peer, Future<Void>> pull) {
     // A member has no name until it has started for the first time.
     List<Member> others =
         cluster.consensus().view().members().list().stream()
@@ -95,9 +109,7 @@ public final class DepartureSync {
         others.stream()
             .map(
                 member ->
-                    peers
-                        .computeIfAbsent(member.getID(), Peer::new)
-                        .pull()
+                    pull.apply(peers.computeIfAbsent(member.getID(), Peer::new))
                         .map("")
                         .otherwise(member.getName()))
             .toList();
@@ -111,6 +123,9 @@ public final class DepartureSync {
     private byte[] next = new byte[0];
     private Future<Void> running = Future.succeededFuture();
 
+    /** The catalog's reload count when the last successful pull started. */
+    private long pulledAtReloads = -1;
+
     Peer(long memberId) {
       this.memberId = memberId;
     }
@@ -120,10 +135,18 @@ public final class DepartureSync {
         return Future.failedFuture("not connected");
       }
       if (running.isComplete()) {
+        long reloads = catalogue.reloads();
         running =
-            nextPage().onFailure(cause -> LOG.debug("failed to copy a member's departures", cause));
+            nextPage()
+                .onSuccess(done -> pulledAtReloads = reloads)
+                .onFailure(cause -> LOG.debug("failed to copy a member's departures", cause));
       }
       return running;
+    }
+
+    Future<Void> pullMissed() {
+      Future<Void> pulled = pull();
+      return pulledAtReloads == catalogue.reloads() ? Future.succeededFuture() : pulled;
     }
 
     private Future<Void> nextPage() {
