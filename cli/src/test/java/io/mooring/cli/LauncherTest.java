@@ -126,6 +126,7 @@ class LauncherTest {
     assertThat(run("off", "--name", "get")).doesNotContain(shortLived);
     assertThat(run("off", "--auto-tls", "--name", "get")).doesNotContain(shortLived);
     assertThat(run("off", "--password", "", "get", "a")).contains(shortLived);
+    assertThat(run("off", "--password", "-x", "status")).contains(shortLived);
     assertThat(run("off", "--name", "a", "--help")).contains(shortLived);
   }
 
