@@ -89,6 +89,7 @@ public final class LockCommand extends HoldCommand {
   private Process start(Hold hold, long revision) {
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
     Map<String, String> environment = builder.environment();
+    restoreLocale(environment);
     environment.put("MOORING_LOCK_TOKEN", Long.toString(hold.token()));
     environment.put("ETCD_LOCK_KEY", hold.key());
     environment.put("ETCD_LOCK_REV", Long.toString(revision));
@@ -96,6 +97,17 @@ public final class LockCommand extends HoldCommand {
       return builder.start();
     } catch (IOException e) {
       throw new StartException("lock: " + e.getMessage());
+    }
+  }
+
+  /** Undoes the launcher's switch to a UTF-8 locale, which would change how tools treat bytes. */
+  private static void restoreLocale(Map<String, String> environment) {
+    String assignment = System.getProperty("mooring.callerLocale", "");
+    int equals = assignment.indexOf('=');
+    if (equals > 0) {
+      String value = assignment.substring(equals + 1);
+      environment.compute(
+          assignment.substring(0, equals), (name, old) -> value.isEmpty() ? null : value);
     }
   }
 }

@@ -84,6 +84,17 @@ class LockCommandTest {
     await().until(() -> process.info().command().isEmpty());
   }
 
+  @Test
+  void theCommandGetsTheLocaleThatTheLauncherReplaced() throws IOException {
+    System.setProperty("mooring.callerLocale", "LC_ALL=POSIX");
+    try {
+      assertThat(runLocked("--", "echo \"$LC_ALL\" >locale").join()).isZero();
+    } finally {
+      System.clearProperty("mooring.callerLocale");
+    }
+    assertThat(awaitFile("locale")).isEqualTo("POSIX");
+  }
+
   private List<KeyValue> queue() {
     return client
         .blocking()
