@@ -64,7 +64,7 @@ public final class MemberBuilder {
    */
   public MemberBuilder set(String flag, String value) {
     Objects.requireNonNull(value, checkName(flag));
-    flags.merge(flag, value, (first, last) -> CommandLineParser.repeated(flag, first, last));
+    flags.merge(flag, value, (first, last) -> CommandLineParser.mergeRepeated(flag, first, last));
     return this;
   }
 

@@ -1,6 +1,6 @@
 package io.mooring;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.ConfigException;
 import io.mooring.member.EmbeddedMember;
 import java.net.URI;
@@ -112,7 +112,7 @@ public final class MooringMember implements AutoCloseable {
               + failure,
           failure);
     }
-    return failure instanceof StartException || failure instanceof ConfigException
+    return failure instanceof StartupException || failure instanceof ConfigException
         ? new MemberException(String.valueOf(failure.getMessage()), failure.getCause())
         : new MemberException("failed to start member: " + failure, failure);
   }
@@ -172,7 +172,7 @@ public final class MooringMember implements AutoCloseable {
    * @throws IllegalArgumentException if there is no such flag
    */
   public String setting(String flag) {
-    return member.settingsInForce().value(MemberBuilder.checkName(flag));
+    return member.effectiveSettings().value(MemberBuilder.checkName(flag));
   }
 
   /**

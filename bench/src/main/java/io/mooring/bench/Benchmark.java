@@ -1,13 +1,13 @@
 package io.mooring.bench;
 
 import io.mooring.bench.Plan.Step;
-import io.mooring.bench.client.Connector;
-import io.mooring.bench.load.Load;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.NullServer;
-import io.mooring.bench.options.Arguments;
-import io.mooring.bench.options.Login;
-import io.mooring.bench.options.Program;
+import io.mooring.bench.options.CredentialSource;
+import io.mooring.bench.options.HostApplication;
+import io.mooring.bench.options.RawOptions;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.TextReport;
 import java.io.IOException;
@@ -24,20 +24,24 @@ public final class Benchmark {
   private static final double CEILING_SECONDS = 3;
 
   private final Plan plan;
-  private final Program program;
+  private final HostApplication program;
   private final PrintStream out;
-  private final Progress progress;
-  private final Interruption interruption;
+  private final ProgressDisplay progress;
+  private final InterruptHandler interruption;
   private final Results results;
 
   private Benchmark(
-      Plan plan, String commandLine, Program program, PrintStream out, Progress progress) {
+      Plan plan,
+      String commandLine,
+      HostApplication program,
+      PrintStream out,
+      ProgressDisplay progress) {
     this.plan = plan;
     this.program = program;
     this.out = out;
     this.progress = progress;
     this.results = new Results(plan, commandLine, program.commit());
-    this.interruption = Interruption.watch(out, progress);
+    this.interruption = InterruptHandler.install(out, progress);
   }
 
   /**
@@ -51,14 +55,14 @@ public final class Benchmark {
    */
   public static void run(
       List<String> loads,
-      Arguments arguments,
-      Login login,
+      RawOptions arguments,
+      CredentialSource login,
       String commandLine,
-      Program program,
+      HostApplication program,
       PrintStream out,
       BiConsumer<String, String> ignored)
       throws IOException {
-    Progress progress = new Progress(out);
+    ProgressDisplay progress = new ProgressDisplay(out);
     Plan plan = new Plan(loads, arguments, login, program, progress);
     plan.ignored.forEach(ignored);
     Benchmark benchmark = new Benchmark(plan, commandLine, program, out, progress);
@@ -68,10 +72,10 @@ public final class Benchmark {
   }
 
   private void run() throws IOException {
-    announce();
-    progress.beforeEachStep(this::keepResults);
-    try (Connector connector = new Connector(plan.run.threads(), plan.credentials)) {
-      measureCeiling(connector);
+    printPlan();
+    progress.beforeEachStep(this::savePartialReport);
+    try (GrpcConnector connector = new GrpcConnector(plan.run.threads(), plan.credentials)) {
+      calibrateLoadGenerator(connector);
       for (Step step : plan.steps) {
         measure(step, connector);
       }
@@ -87,7 +91,7 @@ public final class Benchmark {
     interruption.write(() -> publish(results.report()));
   }
 
-  private void announce() {
+  private void printPlan() {
     @Nullable ObservedMix observed = plan.observed;
     if (observed != null) {
       out.printf(
@@ -119,19 +123,20 @@ public final class Benchmark {
   }
 
   /** Warms up the load generator and measures its maximum throughput on this machine. */
-  private void measureCeiling(Connector connector) throws IOException {
+  private void calibrateLoadGenerator(GrpcConnector connector) throws IOException {
     progress.step("calibrating the load generator");
-    Setup setup = plan.steps.get(0).setup();
+    WorkloadContext setup = plan.steps.get(0).setup();
     Mix put = Mix.parse("put", setup.space());
     double half = CEILING_SECONDS / 2;
     try (NullServer server = new NullServer();
-        Load load = setup.connect(connector, List.of(server.endpoint()))) {
-      load.run(put, 0, half, Load.Progress.NONE);
-      results.ceilingPerSecond = load.run(put, 0, half, Load.Progress.NONE).succeededCalls() / half;
+        ClientPool load = setup.connect(connector, List.of(server.endpoint()))) {
+      load.run(put, 0, half, ClientPool.PhaseListener.NONE);
+      results.ceilingPerSecond =
+          load.run(put, 0, half, ClientPool.PhaseListener.NONE).succeededCalls() / half;
     }
   }
 
-  private void measure(Step step, Connector connector) throws IOException {
+  private void measure(Step step, GrpcConnector connector) throws IOException {
     List<Workload> loads = step.workloads();
     try (Targets targets =
         new Targets(plan, step.setup(), program, connector, interruption, results)) {
@@ -140,26 +145,26 @@ public final class Benchmark {
         if (i == 0) {
           targets.start(load);
         } else {
-          Turns.once(targets.subjects(), loads.get(i - 1)::restore);
-          Turns.once(targets.subjects(), load::warmUp);
+          Rounds.runOnce(targets.subjects(), loads.get(i - 1)::restore);
+          Rounds.runOnce(targets.subjects(), load::warmUp);
         }
         results.begin(step, load);
         load.measure(targets.subjects());
         results.finish();
-        keepResults();
+        savePartialReport();
       }
     }
-    interruption.clear();
+    interruption.clearCleanups();
   }
 
   /**
    * Gives the shutdown hook a copy of the results so far, because this thread keeps measuring while
    * the hook runs.
    */
-  private void keepResults() {
+  private void savePartialReport() {
     Report part = results.partialReport();
     if (part.hasResults()) {
-      interruption.keep(() -> publish(part));
+      interruption.setPartialReport(() -> publish(part));
     }
   }
 

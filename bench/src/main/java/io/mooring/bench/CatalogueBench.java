@@ -1,9 +1,9 @@
 package io.mooring.bench;
 
 import io.mooring.bench.load.ChangeProbe;
+import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.DnsLoad;
 import io.mooring.bench.load.Instances;
-import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.report.Latencies;
@@ -50,8 +50,9 @@ final class CatalogueBench extends Workload {
       Metric.rate("DNS answers, SRV", "including the addresses of the targets");
   private final Metric gets =
       Metric.rate("Gets", "on the same member, alternating with DNS queries");
-  private final Metric toDns = slowest("Change to DNS", "until a DNS response includes it");
-  private final Metric toStream = slowest("Change to stream", "until a JSON API watch delivers it");
+  private final Metric toDns = p99Metric("Change to DNS", "until a DNS response includes it");
+  private final Metric toStream =
+      p99Metric("Change to stream", "until a JSON API watch delivers it");
   private final Metric heap =
       Metric.bytes(
           "Heap for an instance",
@@ -61,12 +62,12 @@ final class CatalogueBench extends Workload {
   private final Metric putsOff =
       Metric.rate("Puts without catalogue", "alternating with the puts that have a catalog");
 
-  CatalogueBench(Setup setup) {
+  CatalogueBench(WorkloadContext setup) {
     super(setup, Scope.OWN_MEMBERS);
     uses(store, clients, compaction, turns, warmUp);
   }
 
-  private static Metric slowest(String title, String explanation) {
+  private static Metric p99Metric(String title, String explanation) {
     return Metric.time(title + ", 99 %", "from sending the put " + explanation);
   }
 
@@ -75,17 +76,17 @@ final class CatalogueBench extends Workload {
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     String target = subject.name();
     progress.step(target + ": starting with and without the catalog");
     InetSocketAddress address = LocalServers.freeDnsAddress();
-    try (Subject on = start(subject, "on", DnsLoad.serverFlags(address));
-        Subject off = start(subject, "off", List.of("--catalogue=false"));
+    try (ConnectedTarget on = start(subject, "on", DnsLoad.serverFlags(address));
+        ConnectedTarget off = start(subject, "off", List.of("--catalogue=false"));
         DnsLoad dns = new DnsLoad(address, instances())) {
       dns.awaitAll(LOADING_SECONDS);
       measureHeap(target, on, off);
       measurePuts(target, on, off);
-      measureAnswers(target, on, dns);
+      measureResponses(target, on, dns);
       measureChanges(target, on, dns);
     }
   }
@@ -114,38 +115,40 @@ final class CatalogueBench extends Workload {
     return section(description, metrics).withLatencies(latenciesToDns);
   }
 
-  private Subject start(Subject model, String suffix, List<String> flags) throws IOException {
-    Subject subject = model.startVariant(suffix, List.of(flags));
+  private ConnectedTarget start(ConnectedTarget model, String suffix, List<String> flags)
+      throws IOException {
+    ConnectedTarget subject = model.startVariant(suffix, List.of(flags));
     subject.fill();
     subject.load().register(instances());
     return subject;
   }
 
-  private void measureHeap(String target, Subject on, Subject off) {
+  private void measureHeap(String target, ConnectedTarget on, ConnectedTarget off) {
     progress.step("catalogue: heap, " + target);
     double with = LiveHeap.bytes(on.target.processes().get(0), warnings);
     double without = LiveHeap.bytes(off.target.processes().get(0), warnings);
     heap.add(target, Math.max(0, with - without) / instanceCount);
   }
 
-  private void measurePuts(String target, Subject on, Subject off) throws IOException {
-    List<Subject> both = List.of(on, off);
-    for (Subject subject : both) {
+  private void measurePuts(String target, ConnectedTarget on, ConnectedTarget off)
+      throws IOException {
+    List<ConnectedTarget> both = List.of(on, off);
+    for (ConnectedTarget subject : both) {
       // Warm up both for the same time, because a store with more history is slower.
       progress.step(subject.name() + ": warming up");
-      subject.put(warmUp.mostSeconds(), Load.Progress.NONE);
-      subject.compactionWarnings(); // discard warnings from the warm-up
+      subject.put(warmUp.mostSeconds(), ClientPool.PhaseListener.NONE);
+      subject.takeCompactionWarnings(); // discard warnings from the warm-up
     }
     for (int round = 0; round < turns.rounds(); round++) {
       turns.announce("catalogue: puts", round, target);
-      for (Subject subject : Turns.order(round, both)) {
-        Subject.awaitRest(both);
+      for (ConnectedTarget subject : Rounds.order(round, both)) {
+        ConnectedTarget.awaitIdle(both);
         (subject.equals(on) ? putsOn : putsOff).add(target, perSecond(subject, "put"));
       }
     }
   }
 
-  private void measureAnswers(String target, Subject on, DnsLoad dns) throws IOException {
+  private void measureResponses(String target, ConnectedTarget on, DnsLoad dns) throws IOException {
     Mix get = Mix.parse("get", on.space);
     warmUp.run(on.target, watcher -> on.load().run(get, 0, warmUp.mostSeconds(), watcher));
     for (DnsLoad.Type type : DnsLoad.Type.values()) {
@@ -159,7 +162,7 @@ final class CatalogueBench extends Workload {
     }
   }
 
-  private void measureChanges(String target, Subject on, DnsLoad dns) throws IOException {
+  private void measureChanges(String target, ConnectedTarget on, DnsLoad dns) throws IOException {
     try (ChangeProbe probe = new ChangeProbe(on.connector, on.endpoint(), instances(), dns)) {
       probe.run(Math.min(SHORT_WARM_UP_SECONDS, warmUp.mostSeconds()));
       for (int round = 0; round < turns.rounds(); round++) {
@@ -172,10 +175,10 @@ final class CatalogueBench extends Workload {
     }
   }
 
-  private double perSecond(Subject subject, String operation) throws IOException {
+  private double perSecond(ConnectedTarget subject, String operation) throws IOException {
     Mix mix = Mix.parse(operation, subject.space);
-    Recorder phase = subject.run(mix, 0, seconds, Load.Progress.NONE);
-    warnings.addAll(subject.failures(phase));
+    Recorder phase = subject.run(mix, 0, seconds, ClientPool.PhaseListener.NONE);
+    warnings.addAll(subject.failureWarnings(phase));
     return phase.succeededCalls() / seconds;
   }
 

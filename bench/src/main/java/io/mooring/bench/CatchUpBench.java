@@ -1,7 +1,7 @@
 package io.mooring.bench;
 
+import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.KeyWatchers;
-import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.report.Metric;
@@ -37,18 +37,18 @@ final class CatchUpBench extends RoundsWorkload {
   private final Metric alone = Metric.rate("Puts alone", "");
   private final Metric events = Metric.rate("Events to the watcher", "");
 
-  CatchUpBench(Setup setup) {
+  CatchUpBench(WorkloadContext setup) {
     super(setup, Scope.ANY_SERVER);
     uses(store, clients, cluster, turns, warmUp);
   }
 
   @Override
-  void warmUp(Subject subject) throws IOException {
+  void warmUp(ConnectedTarget subject) throws IOException {
     String target = subject.name();
     long firstRevision = subject.revision();
     progress.step(target + ": writing history");
     while (subject.revision() - firstRevision < behind) {
-      Recorder puts = put(subject, seconds, Load.Progress.NONE);
+      Recorder puts = put(subject, seconds, ClientPool.PhaseListener.NONE);
       if (puts.succeededCalls() == 0) {
         throw new IOException(target + " rejected all puts: " + puts.failures().keySet());
       }
@@ -61,11 +61,11 @@ final class CatchUpBench extends RoundsWorkload {
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     String target = subject.name();
-    Subject.awaitRest(all);
+    ConnectedTarget.awaitIdle(all);
     alone.add(target, putRate(subject));
-    Subject.awaitRest(all); // don't charge the first phase's writes to the second
+    ConnectedTarget.awaitIdle(all); // don't charge the first phase's writes to the second
     try (KeyWatchers watch = watch(subject)) {
       disturbed.add(target, putRate(subject));
       events.add(target, watch.events() / seconds);
@@ -85,20 +85,21 @@ final class CatchUpBench extends RoundsWorkload {
         .withCurves(warmUp.curves());
   }
 
-  private KeyWatchers watch(Subject subject) throws IOException {
+  private KeyWatchers watch(ConnectedTarget subject) throws IOException {
     return new KeyWatchers(
         subject.connector, subject.recipients(), subject.space, 1, subject.revision() - behind);
   }
 
-  private double putRate(Subject subject) throws IOException {
+  private double putRate(ConnectedTarget subject) throws IOException {
     Recorder puts = put(subject, seconds, new Timeline(progress));
-    warnings.addAll(subject.failures(puts));
+    warnings.addAll(subject.failureWarnings(puts));
     return puts.succeededCalls() / seconds;
   }
 
   /** Sends puts without compacting, because the watcher needs the history. */
-  private static Recorder put(Subject subject, double seconds, Load.Progress watcher)
+  private static Recorder put(
+      ConnectedTarget subject, double seconds, ClientPool.PhaseListener listener)
       throws IOException {
-    return subject.load().run(Mix.parse("put", subject.space), 0, seconds, watcher);
+    return subject.load().run(Mix.parse("put", subject.space), 0, seconds, listener);
   }
 }

@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
 final class ChecksBench extends Workload {
 
   private static final int MEMBERS = 3;
-  private static final int MORTALS = 10;
+  private static final int FAILING_INSTANCES = 10;
 
   @Option(
       names = "--instances",
@@ -46,20 +46,20 @@ final class ChecksBench extends Workload {
   private final Metric toDns =
       Metric.time("Death to DNS", "worst case among instances that fail right after a check");
 
-  ChecksBench(Setup setup) {
+  ChecksBench(WorkloadContext setup) {
     super(setup, Scope.OWN_MEMBERS);
     uses(turns);
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     InetSocketAddress dns = LocalServers.freeDnsAddress();
     String probesLoopback = "--health-check-networks=127.0.0.1";
     List<List<String>> flags =
         new ArrayList<>(Collections.nCopies(MEMBERS, List.of(probesLoopback)));
     flags.set(0, new ArrayList<>(DnsLoad.serverFlags(dns)));
     flags.get(0).add(probesLoopback);
-    try (Subject cluster = subject.startVariant(name(), flags);
+    try (ConnectedTarget cluster = subject.startVariant(name(), flags);
         CheckedInstances instances = new CheckedInstances(cluster.endpoint(), dns)) {
       measure(subject.name(), cluster.target.processes(), instances);
     }
@@ -81,7 +81,7 @@ final class ChecksBench extends Workload {
       probes.add(target, (double) (instances.probes() - count) / CheckedInstances.INTERVAL_SECONDS);
     }
     progress.step("checks: failing instances, " + target);
-    toDns.add(target, (double) instances.kill(MORTALS));
+    toDns.add(target, (double) instances.measureFailureDetection(FAILING_INSTANCES));
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.mooring.bench;
 
-import io.mooring.bench.load.Load;
+import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import java.io.IOException;
@@ -34,7 +34,7 @@ final class ColdBench extends RoundsWorkload {
   private final Metric then = Metric.rate("After ten seconds", "puts in the following two seconds");
   private final Map<String, List<Double>> curves = new LinkedHashMap<>();
 
-  ColdBench(Setup setup) {
+  ColdBench(WorkloadContext setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(store.keys(), clients, cluster, compaction, turns);
     roundName = "cold start";
@@ -42,17 +42,17 @@ final class ColdBench extends RoundsWorkload {
 
   /** Warms up the load generator, which would otherwise be cold for the first target. */
   @Override
-  void warmUp(Subject subject) throws IOException {
-    subject.put(seconds, Load.Progress.NONE);
+  void warmUp(ConnectedTarget subject) throws IOException {
+    subject.put(seconds, ClientPool.PhaseListener.NONE);
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     String target = subject.name();
-    Subject.awaitRest(all);
+    ConnectedTarget.awaitIdle(all);
     subject.startEmpty();
     Timeline puts = new Timeline(progress);
-    warnings.addAll(subject.failures(subject.put(ROUND_SECONDS, puts)));
+    warnings.addAll(subject.failureWarnings(subject.put(ROUND_SECONDS, puts)));
     first.add(target, puts.rate(0, FIRST_SECONDS));
     start.add(target, puts.rate(0, 2));
     then.add(target, puts.rate(FIRST_SECONDS, ROUND_SECONDS));
@@ -65,6 +65,6 @@ final class ColdBench extends RoundsWorkload {
         "New members with empty data directories receive puts from %s, on %s.%s"
             .formatted(clients.describe(), store.data().describe(), cluster.describe());
     return section(description, List.of(first, start, then))
-        .withCurves(new Section.Curves(curves, List.of(), WarmUp.STEP_MS));
+        .withCurves(new Section.Curves(curves, List.of(), TargetWarmUp.STEP_MS));
   }
 }

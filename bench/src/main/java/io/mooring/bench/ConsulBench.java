@@ -1,12 +1,12 @@
 package io.mooring.bench;
 
 import io.mooring.bench.client.Http1Connections;
-import io.mooring.bench.load.DialectWrites;
-import io.mooring.bench.load.EndingSessions;
+import io.mooring.bench.load.CompatibilityApiLoad;
+import io.mooring.bench.load.ExpiringSessions;
 import io.mooring.bench.load.HttpCalls;
 import io.mooring.bench.load.HttpCalls.Call;
 import io.mooring.bench.load.HttpCalls.Reply;
-import io.mooring.bench.load.OtherRegistry;
+import io.mooring.bench.load.RegistryProtocol;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
@@ -25,9 +25,9 @@ import picocli.CommandLine.Option;
             + " --peer. The lists job also measures how long a change takes to reach all blocking"
             + " queries, and the writes job how long locks take to be released after many sessions"
             + " expire. Uses lmdb unless --engines is set.")
-final class ConsulBench extends DialectBench {
+final class ConsulBench extends CompatibilityApiBench {
 
-  private static final OtherRegistry CONSUL = OtherRegistry.CONSUL;
+  private static final RegistryProtocol CONSUL = RegistryProtocol.CONSUL;
   private static final int WAKE_WARM_UPS = 2;
 
   /** Time allowed for the server to accept the blocking queries. */
@@ -47,13 +47,13 @@ final class ConsulBench extends DialectBench {
           "KV puts",
           Text.format(
               "%d-byte values, %,d keys, 64 connections",
-              DialectWrites.VALUE_BYTES, DialectWrites.KEYS));
+              CompatibilityApiLoad.VALUE_BYTES, CompatibilityApiLoad.KEYS));
   private final Metric lastLock =
       Metric.time(
           "Last lock free",
           "after one lock-holding session per instance has expired, all at the same time");
 
-  ConsulBench(Setup setup) {
+  ConsulBench(WorkloadContext setup) {
     super(CONSUL, setup);
   }
 
@@ -66,15 +66,15 @@ final class ConsulBench extends DialectBench {
 
   @Override
   void awaitLists(HttpCalls calls, int port) throws IOException {
-    for (int first = 0; first < instances; first += OtherRegistry.PER_SERVICE) {
-      awaitList(calls, port, first, Math.min(OtherRegistry.PER_SERVICE, instances - first));
+    for (int first = 0; first < instances; first += RegistryProtocol.PER_SERVICE) {
+      awaitList(calls, port, first, Math.min(RegistryProtocol.PER_SERVICE, instances - first));
     }
   }
 
   @Override
-  void measureOwnReads(HttpCalls calls, Server member) throws IOException {
+  void measureApiSpecificReads(HttpCalls calls, Server member) throws IOException {
     if (has(Job.LISTS)) {
-      wake(calls, member);
+      measureBlockingQueries(calls, member);
     }
   }
 
@@ -82,14 +82,15 @@ final class ConsulBench extends DialectBench {
    * Measures how long a change takes to wake all blocking queries on a service with one instance.
    * The first rounds are a warm-up.
    */
-  private void wake(HttpCalls calls, Server server) throws IOException {
-    int number = (instances / OtherRegistry.PER_SERVICE + 1) * OtherRegistry.PER_SERVICE;
+  private void measureBlockingQueries(HttpCalls calls, Server server) throws IOException {
+    int number = (instances / RegistryProtocol.PER_SERVICE + 1) * RegistryProtocol.PER_SERVICE;
     Call list = CONSUL.list(server.port(), number);
     try (Http1Connections connections = new Http1Connections(server.port())) {
-      calls.run(() -> calls.expect(CONSUL.register(server.port(), number, TTL_SECONDS)));
+      calls.run(
+          () -> calls.sendExpectingSuccess(CONSUL.register(server.port(), number, TTL_SECONDS)));
       for (int round = -WAKE_WARM_UPS; round < turns.rounds(); round++) {
         progress.step(Text.format("consul: %,d blocking queries, %s", queries, server.name()));
-        String index = calls.run(() -> calls.expect(list)).index();
+        String index = calls.run(() -> calls.sendExpectingSuccess(list)).index();
         byte[] query = Http1Connections.request("GET", list.path() + "&index=" + index, "");
         for (int i = 0; i < queries; i++) {
           connections.send(query);
@@ -99,8 +100,8 @@ final class ConsulBench extends DialectBench {
         }
         Call change = CONSUL.register(server.port(), number, 2 * TTL_SECONDS + round);
         long startNs = System.nanoTime();
-        Future<Reply> changed = calls.start(() -> calls.expect(change));
-        while (connections.waiting() > 0) {
+        Future<Reply> changed = calls.start(() -> calls.sendExpectingSuccess(change));
+        while (connections.inFlight() > 0) {
           connections.receive();
         }
         if (round >= 0) {
@@ -113,7 +114,7 @@ final class ConsulBench extends DialectBench {
 
   @Override
   void warmUpWrites(Server server) throws IOException {
-    try (DialectWrites writes = new DialectWrites(server.port())) {
+    try (CompatibilityApiLoad writes = new CompatibilityApiLoad(server.port())) {
       warmUp.run(
           server.name() + " (writes)", server::compilerMs, trend -> writes.put(untilWarm(trend)));
     }
@@ -121,14 +122,14 @@ final class ConsulBench extends DialectBench {
 
   @Override
   void measureWrites(HttpCalls calls, Server server) throws IOException {
-    try (DialectWrites writes = new DialectWrites(server.port())) {
+    try (CompatibilityApiLoad writes = new CompatibilityApiLoad(server.port())) {
       double beforeMs = server.cpuMs();
       long startNs = System.nanoTime();
       long count = writes.put((elapsed, sent) -> elapsed >= seconds);
       puts.add(server.name(), 1e9 * count / (System.nanoTime() - startNs));
       writeCpu.add(server.name(), 1e3 * (server.cpuMs() - beforeMs) / count);
     }
-    long lateNs = new EndingSessions(calls, server.port(), instances).run();
+    long lateNs = new ExpiringSessions(calls, server.port(), instances).run();
     lastLock.add(server.name(), lateNs / 1e3);
   }
 

@@ -1,8 +1,8 @@
 package io.mooring.bench;
 
-import io.mooring.bench.load.DialectWrites;
+import io.mooring.bench.load.CompatibilityApiLoad;
 import io.mooring.bench.load.HttpCalls;
-import io.mooring.bench.load.OtherRegistry;
+import io.mooring.bench.load.RegistryProtocol;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
@@ -18,9 +18,9 @@ import picocli.CommandLine.Command;
     description =
         "Measures one member through the Eureka API. To compare with Eureka, pass its server jar as"
             + " --peer and set --warm-up 90s. Uses lmdb unless --engines is set.")
-final class EurekaBench extends DialectBench {
+final class EurekaBench extends CompatibilityApiBench {
 
-  private static final OtherRegistry EUREKA = OtherRegistry.EUREKA;
+  private static final RegistryProtocol EUREKA = RegistryProtocol.EUREKA;
 
   /** Size of a registration batch, as a multiple of the instances that stay registered. */
   private static final int BATCH_FACTOR = 10;
@@ -30,7 +30,7 @@ final class EurekaBench extends DialectBench {
   private final Metric registrations =
       Metric.rate("Registrations", "new instances, on a warm server");
 
-  EurekaBench(Setup setup) {
+  EurekaBench(WorkloadContext setup) {
     super(EUREKA, setup);
   }
 
@@ -44,7 +44,7 @@ final class EurekaBench extends DialectBench {
   }
 
   @Override
-  void measure(List<Subject> subjects) throws IOException {
+  void measure(List<ConnectedTarget> subjects) throws IOException {
     super.measure(subjects);
     if (has(Job.WRITES)) {
       try (HttpCalls calls = new HttpCalls(1)) {
@@ -57,12 +57,12 @@ final class EurekaBench extends DialectBench {
   }
 
   /** Starts one server at a time, and measures it as soon as it has accepted one registration. */
-  private void measureNewServers(HttpCalls calls, Subject subject) throws IOException {
+  private void measureNewServers(HttpCalls calls, ConnectedTarget subject) throws IOException {
     int port = RegistryServer.freePort();
-    try (Subject member = startMember(subject, port)) {
+    try (ConnectedTarget member = startMember(subject, port)) {
       measureNew(calls, new Server(subject.name(), port, member.target.processes()));
     }
-    try (RegistryServer peer = startPeerIfNamed()) {
+    try (RegistryServer peer = startPeerIfConfigured()) {
       if (peer != null) {
         measureNew(calls, serverOf(peer));
       }
@@ -71,7 +71,7 @@ final class EurekaBench extends DialectBench {
 
   private void measureNew(HttpCalls calls, Server server) throws IOException {
     awaitReady(calls, server.port());
-    try (DialectWrites writes = new DialectWrites(server.port())) {
+    try (CompatibilityApiLoad writes = new CompatibilityApiLoad(server.port())) {
       double elapsed = writes.send(writes.registrations(EUREKA, instances, batchSize()));
       firstRegistrations.add(server.name(), batchSize() / elapsed);
     }
@@ -79,13 +79,13 @@ final class EurekaBench extends DialectBench {
 
   @Override
   void warmUpWrites(Server server) throws IOException {
-    try (DialectWrites writes = new DialectWrites(server.port())) {
+    try (CompatibilityApiLoad writes = new CompatibilityApiLoad(server.port())) {
       // The two batches alternate at different rates, so throughput shows no usable trend.
       List<List<byte[]>> batches =
           List.of(
               writes.registrations(EUREKA, instances, batchSize()),
               writes.deregistrations(EUREKA, instances, batchSize()));
-      warmUp.runForLongestTime(
+      warmUp.runForMaxTime(
           server.name() + " (writes)",
           server::compilerMs,
           trend -> writes.repeat(batches, untilWarm(trend)));
@@ -98,7 +98,7 @@ final class EurekaBench extends DialectBench {
    */
   @Override
   void measureWrites(HttpCalls calls, Server server) throws IOException {
-    try (DialectWrites writes = new DialectWrites(server.port())) {
+    try (CompatibilityApiLoad writes = new CompatibilityApiLoad(server.port())) {
       List<byte[]> batch = writes.registrations(EUREKA, instances, batchSize());
       List<byte[]> removals = writes.deregistrations(EUREKA, instances, batchSize());
       double elapsed = 0;

@@ -1,7 +1,7 @@
 package io.mooring.bench;
 
 import io.mooring.bench.load.HttpCalls;
-import io.mooring.bench.load.OtherRegistry;
+import io.mooring.bench.load.RegistryProtocol;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
@@ -26,9 +26,9 @@ import picocli.CommandLine.Option;
             + " leader, and checks that no instance is lost.")
 final class EurekaFaultsBench extends Workload {
 
-  private static final OtherRegistry EUREKA = OtherRegistry.EUREKA;
+  private static final RegistryProtocol EUREKA = RegistryProtocol.EUREKA;
   private static final int MEMBERS = 3;
-  private static final int LANES = 128;
+  private static final int CONCURRENCY = 128;
   private static final int INTERVAL_MS = 30_000;
   private static final int TTL_SECONDS = 90;
   private static final int RETRY_MS = 100;
@@ -42,29 +42,29 @@ final class EurekaFaultsBench extends Workload {
   private double seconds = 120;
 
   private final Metric registration = Metric.time("Registration", "all instances");
-  private final Metric refused = Metric.count("Heartbeats answered with 404", "");
+  private final Metric notFoundHeartbeats = Metric.count("Heartbeats answered with 404", "");
   private final Metric missing =
       Metric.count("Missing in the end", "from the full registry listing");
   private final Metric memory = Metric.bytes("Memory", "the two remaining members");
   private final List<Integer> ports = new ArrayList<>();
   private final AtomicInteger registered = new AtomicInteger();
-  private final AtomicInteger unknown = new AtomicInteger();
-  private volatile boolean ended;
+  private final AtomicInteger notFoundCount = new AtomicInteger();
+  private volatile boolean stopped;
 
-  EurekaFaultsBench(Setup setup) {
+  EurekaFaultsBench(WorkloadContext setup) {
     super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
   }
 
   @Override
-  void measure(List<Subject> subjects) throws IOException {
-    Subject subject = subjects.get(0);
+  void measure(List<ConnectedTarget> subjects) throws IOException {
+    ConnectedTarget subject = subjects.get(0);
     List<List<String>> flags = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
       ports.add(RegistryServer.freePort());
       flags.add(List.of("--listen-eureka=127.0.0.1:" + ports.get(i)));
     }
-    try (Subject cluster = subject.startVariant(name(), flags);
-        HttpCalls calls = new HttpCalls(2 * LANES)) {
+    try (ConnectedTarget cluster = subject.startVariant(name(), flags);
+        HttpCalls calls = new HttpCalls(2 * CONCURRENCY)) {
       run(subject.name(), cluster, calls);
     }
   }
@@ -75,31 +75,34 @@ final class EurekaFaultsBench extends Workload {
         Text.format(
             "%,d Eureka instances renew every 30 s on three members, and the leader is killed.",
             instances);
-    return section(description, List.of(registration, refused, missing, memory));
+    return section(description, List.of(registration, notFoundHeartbeats, missing, memory));
   }
 
-  private void run(String target, Subject cluster, HttpCalls calls) throws IOException {
+  private void run(String target, ConnectedTarget cluster, HttpCalls calls) throws IOException {
     progress.step(name() + ": registering instances");
     long startNs = System.nanoTime();
     Future<Void> renewals =
-        calls.start(() -> calls.repeat(1, round -> !ended, round -> renewAll(calls)));
+        calls.start(() -> calls.repeat(1, round -> !stopped, round -> renewAll(calls)));
     calls.forAll(
-        LANES,
+        CONCURRENCY,
         instances,
         i ->
-            anywhere(calls, i, port -> EUREKA.register(port, i, TTL_SECONDS))
+            sendWithFailover(calls, i, port -> EUREKA.register(port, i, TTL_SECONDS))
                 .onSuccess(status -> registered.incrementAndGet()));
     registration.add(target, (System.nanoTime() - startNs) / 1e3);
     progress.step(name() + ": killing the leader");
     int leader = cluster.leader();
     cluster.servers().kill(leader);
     Waits.pause((long) (1_000 * seconds));
-    ended = true;
+    stopped = true;
     HttpCalls.await(renewals);
-    double privateKib = cluster.target.usage().privateKib();
+    double privateKib = cluster.target.usage().anonymousKib();
     Buffer list =
-        calls.run(() -> calls.expect(EUREKA.list(ports.get((leader + 1) % MEMBERS), 0))).body();
-    refused.add(target, unknown.get());
+        calls
+            .run(
+                () -> calls.sendExpectingSuccess(EUREKA.list(ports.get((leader + 1) % MEMBERS), 0)))
+            .body();
+    notFoundHeartbeats.add(target, notFoundCount.get());
     missing.add(target, instances - EUREKA.count(list));
     memory.add(target, privateKib * 1024.0);
   }
@@ -115,27 +118,28 @@ final class EurekaFaultsBench extends Workload {
         i -> {
           long dueMs = (long) INTERVAL_MS * i / count - (System.nanoTime() - startNs) / 1_000_000;
           Future<Void> due = dueMs > 0 ? calls.delay(dueMs) : Future.succeededFuture();
-          return due.compose(now -> anywhere(calls, i, port -> EUREKA.heartbeat(port, i)))
-              .onSuccess(status -> unknown.addAndGet(status == 404 ? 1 : 0));
+          return due.compose(now -> sendWithFailover(calls, i, port -> EUREKA.heartbeat(port, i)))
+              .onSuccess(status -> notFoundCount.addAndGet(status == 404 ? 1 : 0));
         };
     return count == 0
         ? calls.delay(INTERVAL_MS)
-        : calls.repeat(LANES, i -> i < count && !ended, renew);
+        : calls.repeat(CONCURRENCY, i -> i < count && !stopped, renew);
   }
 
   /** Sends a request, failing over from one member to the next as Eureka's client does. */
-  private Future<Integer> anywhere(HttpCalls calls, int turn, IntFunction<HttpCalls.Call> call) {
+  private Future<Integer> sendWithFailover(
+      HttpCalls calls, int turn, IntFunction<HttpCalls.Call> call) {
     return calls
         .send(call.apply(ports.get(turn % MEMBERS)))
         .map(HttpCalls.Reply::status)
         .otherwise(0)
         .compose(
             status -> {
-              if (ended || (status != 0 && status != 503)) {
+              if (stopped || (status != 0 && status != 503)) {
                 return Future.succeededFuture(status);
               }
               Future<Void> pause = status == 0 ? Future.succeededFuture() : calls.delay(RETRY_MS);
-              return pause.compose(now -> anywhere(calls, turn + 1, call));
+              return pause.compose(now -> sendWithFailover(calls, turn + 1, call));
             });
   }
 }

@@ -34,7 +34,7 @@ final class FailoverBench extends RoundsWorkload {
   private final Metric after =
       Metric.rate("New leader", "puts, one to two seconds after the first successful put");
 
-  FailoverBench(Setup setup) {
+  FailoverBench(WorkloadContext setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(store, clients, cluster, compaction, turns);
   }
@@ -58,8 +58,8 @@ final class FailoverBench extends RoundsWorkload {
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
-    Subject.awaitRest(all);
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
+    ConnectedTarget.awaitIdle(all);
     LocalServers servers = subject.servers();
     before.add(servers.name(), rateInLastSecond(subject, warmUpSeconds));
     int leader = subject.leader();
@@ -72,13 +72,13 @@ final class FailoverBench extends RoundsWorkload {
     subject.connectAmong(survivors);
     after.add(servers.name(), rateInLastSecond(subject, AFTER_SECONDS));
     servers.startMember(leader);
-    subject.awaitReturn();
+    subject.awaitRestart();
     subject.awaitWrite(servers.endpoints().get(leader)); // wait until it has caught up
   }
 
-  private double rateInLastSecond(Subject subject, double seconds) throws IOException {
+  private double rateInLastSecond(ConnectedTarget subject, double seconds) throws IOException {
     Timeline puts = new Timeline(progress);
-    warnings.addAll(subject.failures(subject.put(seconds, puts)));
+    warnings.addAll(subject.failureWarnings(subject.put(seconds, puts)));
     return puts.rate(Math.max(0, seconds - 1), seconds);
   }
 }

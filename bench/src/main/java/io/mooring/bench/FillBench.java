@@ -1,8 +1,8 @@
 package io.mooring.bench;
 
-import io.mooring.bench.report.Doubt;
+import io.mooring.bench.report.Criterion;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Need;
+import io.mooring.bench.report.ReliabilityIssue;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import java.io.IOException;
@@ -19,10 +19,11 @@ import picocli.CommandLine.Command;
             + " transactions of up to 100 puts.")
 final class FillBench extends RoundsWorkload {
 
-  private final Metric rate = Metric.rate("Keys loaded", "into new members").answering(Need.SPEED);
-  private final Cost cost = new Cost("key", setup.run());
+  private final Metric rate =
+      Metric.rate("Keys loaded", "into new members").forCriterion(Criterion.SPEED);
+  private final ResourceMeter cost = new ResourceMeter("key", setup.run());
 
-  FillBench(Setup setup) {
+  FillBench(WorkloadContext setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(store, clients, cluster, turns);
     unusedOptions.addAll(List.of("--leases", "--distribution"));
@@ -30,17 +31,18 @@ final class FillBench extends RoundsWorkload {
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     if (subject.filled) {
       subject.startEmpty();
     }
-    Subject.awaitRest(all);
+    ConnectedTarget.awaitIdle(all);
     double keys = (double) store.data().count() * store.versions();
-    rate.add(subject.name(), keys * 1e9 / cost.watchMachine(subject, all, subject::fill));
+    rate.add(
+        subject.name(), keys * 1e9 / cost.runAndMeasureInterference(subject, all, subject::fill));
   }
 
   @Override
-  Map<Doubt, String> doubts() {
+  Map<ReliabilityIssue, String> doubts() {
     return cost.doubts(turns.rounds());
   }
 

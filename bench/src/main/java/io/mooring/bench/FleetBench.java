@@ -5,14 +5,14 @@ import static io.mooring.bench.RegistryScenario.TIMEOUT_SECONDS;
 import static io.mooring.bench.support.Waits.await;
 import static io.mooring.bench.support.Waits.during;
 
-import io.mooring.bench.client.Connector;
-import io.mooring.bench.load.Programs;
-import io.mooring.bench.load.Registry;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.load.TransientClients;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.ProcessUsage;
-import io.mooring.bench.target.Production;
+import io.mooring.bench.target.ProductionSettings;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -34,9 +34,9 @@ import picocli.CommandLine.Option;
             + " --normal-load, measures CPU time and latency at a fixed request rate instead. Each"
             + " round starts new members. Add --production for TLS and authentication.")
 final class FleetBench extends RegistryPreset {
-  private static final int USUAL_SECONDS = 5;
-  static final int CONNECTING_AT_ONCE = 32;
-  private static final int MOST_WARM_UP_PASSES = 3;
+  private static final int DEFAULT_SECONDS = 5;
+  static final int CONCURRENT_CONNECTS = 32;
+  private static final int MAX_WARM_UP_PASSES = 3;
 
   @Option(
       names = "--seconds",
@@ -57,10 +57,10 @@ final class FleetBench extends RegistryPreset {
   /** Starts an asynchronous phase, whose future yields the number of operations completed. */
   private interface Work extends Supplier<CompletableFuture<? extends Number>> {}
 
-  FleetBench(Setup setup) {
+  FleetBench(WorkloadContext setup) {
     super(setup, Scope.DISPOSABLE_SERVERS, 10_000);
     uses(normal, members, turns);
-    usualMembers = 3;
+    defaultMembers = 3;
     loadsKeys = true;
   }
 
@@ -79,7 +79,7 @@ final class FleetBench extends RegistryPreset {
   @Override
   void check() {
     if (seconds == 0) {
-      seconds = normal.isEnabled() ? NormalLoad.USUAL_SECONDS : USUAL_SECONDS;
+      seconds = normal.isEnabled() ? NormalLoad.DEFAULT_SECONDS : DEFAULT_SECONDS;
     }
     if (normal.isEnabled()) {
       normal.check();
@@ -89,7 +89,7 @@ final class FleetBench extends RegistryPreset {
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     if (normal.isEnabled()) {
       normal.turn(subject, all, (int) Math.ceil(seconds));
     } else {
@@ -98,29 +98,29 @@ final class FleetBench extends RegistryPreset {
   }
 
   /** Starts new members and returns a scenario whose clients have not connected yet. */
-  RegistryScenario start(Subject subject, List<Subject> all) throws IOException {
-    all.forEach(one -> one.servers().dismiss());
+  RegistryScenario start(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
+    all.forEach(one -> one.servers().killAndForget());
     subject.startEmpty();
-    Subject.awaitRest(List.of(subject));
-    Production production = subject.servers().production();
-    Connector connector =
-        production == null ? subject.connector : production.forCrowd(subject.connector);
+    ConnectedTarget.awaitIdle(List.of(subject));
+    ProductionSettings production = subject.servers().production();
+    GrpcConnector connector =
+        production == null ? subject.connector : production.forManyClients(subject.connector);
     return new RegistryScenario(this, subject, connector, shape());
   }
 
-  private void saturate(Subject subject, List<Subject> all) throws IOException {
+  private void saturate(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     RegistryShape shape = shape();
     try (RegistryScenario scenario = start(subject, all);
-        Programs programs =
-            new Programs(
-                scenario.connector, subject.target.endpoints(), shape, CONNECTING_AT_ONCE)) {
-      Registry registry = scenario.clients;
+        TransientClients transientClients =
+            new TransientClients(
+                scenario.connector, subject.target.endpoints(), shape, CONCURRENT_CONNECTS)) {
+      RegistryClients registry = scenario.clients;
       measure(
           firstClients,
           subject,
           () ->
               registry
-                  .connect(CONNECTING_AT_ONCE)
+                  .connect(CONCURRENT_CONNECTS)
                   .thenCompose(open -> registry.watch())
                   .thenApply(watching -> shape.clients()));
       measure(
@@ -129,10 +129,11 @@ final class FleetBench extends RegistryPreset {
           withEvents(registry, () -> registry.register().thenApply(done -> instances)));
 
       Map<Job, Work> warmJobs = new LinkedHashMap<>();
-      warmJobs.put(deploy, withEvents(registry, () -> registry.replaceAtOnce(during(seconds))));
+      warmJobs.put(
+          deploy, withEvents(registry, () -> registry.replaceAtFullSpeed(during(seconds))));
       warmJobs.put(lists, () -> registry.list(during(seconds)));
-      warmJobs.put(laterClients, () -> programs.connect(during(seconds)));
-      warmJobs.put(starts, () -> programs.start(during(seconds)));
+      warmJobs.put(laterClients, () -> transientClients.connect(during(seconds)));
+      warmJobs.put(starts, () -> transientClients.start(during(seconds)));
       warmUp(subject, warmJobs.values());
       for (Map.Entry<Job, Work> job : warmJobs.entrySet()) {
         measure(job.getKey(), subject, job.getValue());
@@ -141,7 +142,7 @@ final class FleetBench extends RegistryPreset {
     }
   }
 
-  private static Work withEvents(Registry registry, Work writes) {
+  private static Work withEvents(RegistryClients registry, Work writes) {
     return () ->
         writes
             .get()
@@ -149,24 +150,25 @@ final class FleetBench extends RegistryPreset {
   }
 
   /**
-   * Repeats all jobs until the JIT compilers are idle, up to {@link #MOST_WARM_UP_PASSES} times.
-   * The jobs share code, so a member's first run of one job makes it recompile code for the others.
+   * Repeats all jobs until the JIT compilers are idle, up to {@link #MAX_WARM_UP_PASSES} times. The
+   * jobs share code, so a member's first run of one job makes it recompile code for the others.
    */
-  private void warmUp(Subject subject, Collection<Work> jobs) throws IOException {
+  private void warmUp(ConnectedTarget subject, Collection<Work> jobs) throws IOException {
     List<Long> members = subject.target.processes();
-    double restingMs = WarmUp.IDLE_COMPILER_MS_PER_SECOND * members.size() * seconds * jobs.size();
-    for (int pass = 0; pass < MOST_WARM_UP_PASSES; pass++) {
+    double idleCompilerMs =
+        TargetWarmUp.IDLE_COMPILER_MS_PER_SECOND * members.size() * seconds * jobs.size();
+    for (int pass = 0; pass < MAX_WARM_UP_PASSES; pass++) {
       long compilerMs = ProcessUsage.compilerMs(members);
       for (Work job : jobs) {
         await(job.get(), seconds + TIMEOUT_SECONDS);
       }
-      if (ProcessUsage.compilerMs(members) - compilerMs <= restingMs) {
+      if (ProcessUsage.compilerMs(members) - compilerMs <= idleCompilerMs) {
         return;
       }
     }
   }
 
-  private void measure(Job job, Subject subject, Work work) throws IOException {
+  private void measure(Job job, ConnectedTarget subject, Work work) throws IOException {
     List<Long> processes = subject.target.processes();
     double cpuMs = ProcessUsage.of(processes).cpuMs();
     long beganNs = System.nanoTime();
@@ -194,11 +196,11 @@ final class FleetBench extends RegistryPreset {
             + " the phases that open connections. Replacing an instance takes a lease revoke, a"
             + " lease grant and a put of a new key.",
         shape.clients(),
-        Programs.SERVICES,
+        TransientClients.SERVICES,
         instances,
         shape.services(),
         shape.valueBytes(),
-        shape.callsAtOnce(),
-        CONNECTING_AT_ONCE);
+        shape.concurrency(),
+        CONCURRENT_CONNECTS);
   }
 }

@@ -33,14 +33,14 @@ final class HistoryBench extends RegistryPreset {
 
   private int round;
 
-  HistoryBench(Setup setup) {
+  HistoryBench(WorkloadContext setup) {
     super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE, 10_000);
     uses(turns);
     loadsKeys = true;
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     List<String> forSpace = List.of("--quota-backend-bytes=" + shape().smallQuotaBytes());
     List<String> forAge =
         List.of(
@@ -55,11 +55,12 @@ final class HistoryBench extends RegistryPreset {
     }
   }
 
-  private void measure(Subject subject, String name, List<String> flags) throws IOException {
-    progress.now(name);
+  private void measure(ConnectedTarget subject, String name, List<String> flags)
+      throws IOException {
+    progress.showStatus(name);
     try (RegistryScenario scenario =
         RegistryScenario.production(this, subject, EACH_ENGINE, flags)) {
-      scenario.listAs(name);
+      scenario.addToReportAs(name);
       replaced.add(name, scenario.peakRate(seconds));
       scenario.verify(name);
     }
@@ -86,8 +87,9 @@ final class HistoryBench extends RegistryPreset {
   List<Metric> mainMetrics() {
     Metric kept =
         Metric.percent("By space, in %", "as a percentage of the rate with age-based compaction");
-    if (replaced.targets().containsAll(List.of(BY_SPACE, BY_AGE)) && replaced.figure(BY_AGE) > 0) {
-      kept.add(BY_SPACE, 100 * replaced.figure(BY_SPACE) / replaced.figure(BY_AGE));
+    if (replaced.targets().containsAll(List.of(BY_SPACE, BY_AGE))
+        && replaced.roundedMedian(BY_AGE) > 0) {
+      kept.add(BY_SPACE, 100 * replaced.roundedMedian(BY_SPACE) / replaced.roundedMedian(BY_AGE));
     }
     return List.of(replaced, kept);
   }

@@ -3,14 +3,14 @@ package io.mooring.bench;
 import io.mooring.bench.load.KeyWatchers;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
+import io.mooring.bench.report.Criterion;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.MetricTable;
-import io.mooring.bench.report.Need;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
-import io.mooring.bench.target.DiskUse;
+import io.mooring.bench.target.DiskUsage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,10 +40,10 @@ final class MixBench extends TwoPhaseWorkload {
   /** Number of watchers in the default workload. They divide the keys evenly among them. */
   private static final int WATCHERS = 1_000;
 
-  private static final double MOST_UNSENT = 0.01;
+  private static final double MAX_UNSENT_FRACTION = 0.01;
 
   /** With fewer samples, the 99.9th percentile is merely the slowest request. */
-  private static final int FEWEST_SAMPLES = 1_000;
+  private static final int MIN_SAMPLES = 1_000;
 
   @Option(
       names = "--rate",
@@ -59,13 +59,13 @@ final class MixBench extends TwoPhaseWorkload {
   double observedRate;
 
   private final Metric median = latency("Median latency");
-  private final Metric slowest = latency("99th percentile").answering(Need.LATENCY);
-  private final Metric tail = latency("99.9th percentile");
+  private final Metric p99 = latency("99th percentile").forCriterion(Criterion.LATENCY);
+  private final Metric p999 = latency("99.9th percentile");
   private final Metric engineFiles =
       Metric.bytes(
               "Engine's files",
               "after loading, excluding the Raft log; at least 3× the data for the memory engine")
-          .answering(Need.DISK);
+          .forCriterion(Criterion.DISK);
   private final MetricTable details = new MetricTable();
   private final Latencies latencies = new Latencies("Requests at the fixed rate");
 
@@ -74,7 +74,7 @@ final class MixBench extends TwoPhaseWorkload {
    *
    * @param operations the mix, in the syntax of {@link Mix#parse}
    */
-  MixBench(String operations, Setup setup) {
+  MixBench(String operations, WorkloadContext setup) {
     super(setup, Metric.rate("Throughput", ""), "request");
     uses(clients);
     roundName = "round";
@@ -102,15 +102,15 @@ final class MixBench extends TwoPhaseWorkload {
 
   /** Runs the mix until the target reaches its full throughput, and records the warm-up curve. */
   @Override
-  void warmUp(Subject subject) throws IOException {
+  void warmUp(ConnectedTarget subject) throws IOException {
     subject.followLeader();
     try (KeyWatchers unused = watch(subject)) {
       warmUp.run(
           subject.target,
           watcher -> {
             Recorder phase = subject.run(mix(), 0, warmUp.mostSeconds(), watcher);
-            subject.compactionWarnings(); // discard warnings from the warm-up
-            warnings.addAll(subject.failures(phase));
+            subject.takeCompactionWarnings(); // discard warnings from the warm-up
+            warnings.addAll(subject.failureWarnings(phase));
           });
     }
   }
@@ -119,25 +119,25 @@ final class MixBench extends TwoPhaseWorkload {
     return setup.isRegistry() ? Math.min(WATCHERS, store.data().count()) : 0;
   }
 
-  private KeyWatchers watch(Subject subject) throws IOException {
+  private KeyWatchers watch(ConnectedTarget subject) throws IOException {
     return new KeyWatchers(subject.connector, subject.recipients(), subject.space, watchers(), 0);
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     String target = subject.name();
     subject.followLeader();
     try (KeyWatchers unused = watch(subject)) {
       fixedLoad(subject);
       subject.compactAll();
-      Cost.FullLoad full = () -> run(subject, 0, seconds).succeededCalls();
-      throughput.add(target, cost.rate(subject, all, seconds, mix().writes(), full));
+      ResourceMeter.FullLoad full = () -> run(subject, 0, seconds).succeededCalls();
+      throughput.add(target, cost.measureThroughput(subject, all, seconds, mix().writes(), full));
     }
     if (subject.followLeader()) {
       warnings.add(
           target + " changed leader under load, so some requests went to the wrong member.");
     }
-    @Nullable DiskUse files = subject.loadedFiles;
+    @Nullable DiskUsage files = subject.loadedFiles;
     if (files != null && engineFiles.values(target).isEmpty()) {
       engineFiles.add(target, files.engineBytes());
     }
@@ -147,34 +147,35 @@ final class MixBench extends TwoPhaseWorkload {
     return rate > 0 ? rate : warmUp.commonRate(1);
   }
 
-  private void fixedLoad(Subject subject) throws IOException {
+  private void fixedLoad(ConnectedTarget subject) throws IOException {
     String target = subject.name();
     // Halve the default one-second phase if that gives enough samples, leaving time for more
     // rounds.
-    double length = seconds == 1 && fixedRate() / 2 >= FEWEST_SAMPLES ? 0.5 : seconds;
+    double length = seconds == 1 && fixedRate() / 2 >= MIN_SAMPLES ? 0.5 : seconds;
     Recorder recorder = run(subject, fixedRate(), length);
     Histogram samples = recorder.allLatencies();
     median.add(target, (double) samples.getValueAtPercentile(50));
-    slowest.add(target, (double) samples.getValueAtPercentile(99));
-    tail.add(target, (double) samples.getValueAtPercentile(99.9));
+    p99.add(target, (double) samples.getValueAtPercentile(99));
+    p999.add(target, (double) samples.getValueAtPercentile(99.9));
     latencies.add(target, samples);
     addDetails(target, recorder);
     double planned = fixedRate() * length;
-    if (counting && recorder.unsentCalls() > MOST_UNSENT * planned) {
+    if (recording && recorder.unsentCalls() > MAX_UNSENT_FRACTION * planned) {
       warnings.add(
           "In at least one round, %s could not keep up with %s."
               .formatted(target, Unit.PER_SECOND.format(fixedRate())));
     }
-    if (planned < FEWEST_SAMPLES) {
+    if (planned < MIN_SAMPLES) {
       warnings.add(
           "A round has only %s samples, too few for high percentiles. Increase --seconds or --rate."
               .formatted(Unit.COUNT.format(planned)));
     }
   }
 
-  private Recorder run(Subject subject, double perSecond, double length) throws IOException {
+  private Recorder run(ConnectedTarget subject, double perSecond, double length)
+      throws IOException {
     Recorder recorder = subject.run(mix(), perSecond, length, new Timeline(progress));
-    warnings.addAll(subject.failures(recorder));
+    warnings.addAll(subject.failureWarnings(recorder));
     return recorder;
   }
 
@@ -210,8 +211,8 @@ final class MixBench extends TwoPhaseWorkload {
                 clients.describe(),
                 Unit.PER_SECOND.format(fixedRate()),
                 cluster.describe());
-    throughput.demanded(rate > 0 ? rate : observedRate);
-    List<Metric> metrics = new ArrayList<>(List.of(throughput, median, slowest, tail));
+    throughput.withRequiredRate(rate > 0 ? rate : observedRate);
+    List<Metric> metrics = new ArrayList<>(List.of(throughput, median, p99, p999));
     metrics.addAll(cost.metrics());
     metrics.add(engineFiles);
     return section(description, metrics)

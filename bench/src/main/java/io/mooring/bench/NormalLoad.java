@@ -5,9 +5,9 @@ import static io.mooring.bench.RegistryScenario.await;
 
 import io.mooring.bench.RegistryPreset.Figure;
 import io.mooring.bench.Sampler.Period;
-import io.mooring.bench.load.Programs;
+import io.mooring.bench.load.OpenLoopTraffic.Request;
 import io.mooring.bench.load.RegistryShape;
-import io.mooring.bench.load.Traffic.Request;
+import io.mooring.bench.load.TransientClients;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.support.Waits;
@@ -27,12 +27,12 @@ final class NormalLoad {
   /** The options that only this mode uses. */
   static final List<String> OPTIONS = List.of("--rate", "--warm-up", "--restart-member");
 
-  static final int USUAL_SECONDS = 60;
+  static final int DEFAULT_SECONDS = 60;
 
   private static final int FIRST_SECONDS = 60;
-  private static final int REHEARSAL_SECONDS = 30;
-  private static final int REHEARSAL_SPEED_UP = 10;
-  private static final int REHEARSAL_IN_FLIGHT = 200;
+  private static final int GENERATOR_WARM_UP_SECONDS = 30;
+  private static final int GENERATOR_WARM_UP_RATE_FACTOR = 10;
+  private static final int GENERATOR_WARM_UP_IN_FLIGHT = 200;
 
   private static final List<Figure> DETAILS =
       List.of(
@@ -61,7 +61,7 @@ final class NormalLoad {
   private boolean restartsMember;
 
   private final FleetBench fleet;
-  private boolean rehearsed;
+  private boolean generatorWarmedUp;
 
   NormalLoad(FleetBench fleet) {
     this.fleet = fleet;
@@ -76,7 +76,7 @@ final class NormalLoad {
   void enable(boolean given) {
     enabled = given;
     if (given) {
-      fleet.turns.prefer(1);
+      fleet.turns.setDefault(1);
     }
   }
 
@@ -91,9 +91,9 @@ final class NormalLoad {
   }
 
   /** Starts new members and measures the warm-up, the warm period and optionally a restart. */
-  void turn(Subject subject, List<Subject> all, int seconds) throws IOException {
-    if (!rehearsed) {
-      rehearse(subject, all);
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all, int seconds) throws IOException {
+    if (!generatorWarmedUp) {
+      warmUpLoadGenerator(subject, all);
     }
     String target = subject.name();
     int stepSeconds = stepSeconds(seconds);
@@ -122,26 +122,27 @@ final class NormalLoad {
   }
 
   /** Warms up the load generator's JIT against a throwaway cluster. */
-  private void rehearse(Subject subject, List<Subject> all) throws IOException {
+  private void warmUpLoadGenerator(ConnectedTarget subject, List<ConnectedTarget> all)
+      throws IOException {
     try (RegistryScenario scenario = fleet.start(subject, all)) {
       populate(scenario);
-      fleet.progress.now("warming up the load generator");
-      scenario.traffic.start(REHEARSAL_SPEED_UP * rate, REHEARSAL_IN_FLIGHT);
-      Waits.pause(1_000L * Math.min(REHEARSAL_SECONDS, warmUpSeconds));
+      fleet.progress.showStatus("warming up the load generator");
+      scenario.traffic.start(GENERATOR_WARM_UP_RATE_FACTOR * rate, GENERATOR_WARM_UP_IN_FLIGHT);
+      Waits.pause(1_000L * Math.min(GENERATOR_WARM_UP_SECONDS, warmUpSeconds));
       await(scenario.traffic.stop(LOSS_TIMEOUT_SECONDS));
     }
-    rehearsed = true;
+    generatorWarmedUp = true;
   }
 
   private static void populate(RegistryScenario scenario) throws IOException {
-    await(scenario.clients.connect(FleetBench.CONNECTING_AT_ONCE));
+    await(scenario.clients.connect(FleetBench.CONCURRENT_CONNECTS));
     scenario.populate();
   }
 
   private void restartFollower(RegistryScenario scenario, int seconds) throws IOException {
     int members = fleet.members.count();
     int follower = (scenario.cluster.leader() + 1) % members;
-    new RoutineWork(scenario.cluster).restart(follower);
+    new MaintenanceOperations(scenario.cluster).restart(follower);
     // The restarted member no longer recognizes the old token.
     scenario.connector.logIn(scenario.cluster.target.endpoints().get(follower));
     scenario.traffic.returnClients(follower, members, seconds / 2.0);
@@ -206,7 +207,7 @@ final class NormalLoad {
             + " from each request's scheduled time. \"First minute\" is the first %d s on new"
             + " members, and \"warm\" is %d to %d s.%s",
         shape.clients(),
-        Programs.SERVICES,
+        TransientClients.SERVICES,
         shape.services(),
         shape.instances(),
         shape.valueBytes(),

@@ -10,7 +10,7 @@ import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.support.Waits;
-import io.mooring.bench.target.ProcessUsage.OfThread;
+import io.mooring.bench.target.ProcessUsage.ThreadUsage;
 import io.mooring.bench.target.ThreadTimes;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -50,15 +50,15 @@ final class OperationsBench extends Workload {
       description = "Time only the operations whose names contain one of these texts [all]")
   private List<String> only = new ArrayList<>();
 
-  private final Map<Subject, ApiSession.Store> stores = new HashMap<>();
+  private final Map<ConnectedTarget, ApiSession.Store> stores = new HashMap<>();
   private final Map<String, Metric> latencies = new LinkedHashMap<>();
   private final Map<String, Metric> cpuTimes = new LinkedHashMap<>();
 
-  OperationsBench(Setup setup) {
+  OperationsBench(WorkloadContext setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(members, turns);
     loadsKeys = true;
-    suitsProduction = false; // this workload toggles authentication itself
+    supportsProduction = false; // this workload toggles authentication itself
   }
 
   @Override
@@ -89,7 +89,7 @@ final class OperationsBench extends Workload {
   }
 
   @Override
-  void warmUp(Subject subject) throws IOException {
+  void warmUp(ConnectedTarget subject) throws IOException {
     if (subject.filled) {
       subject.startEmpty();
     }
@@ -99,38 +99,40 @@ final class OperationsBench extends Workload {
   }
 
   @Override
-  void restore(Subject subject) throws IOException {
+  void restore(ConnectedTarget subject) throws IOException {
     subject.startEmpty();
     super.restore(subject);
   }
 
   /** Runs all read rounds before any writes, so that every read round sees the same history. */
   @Override
-  void measure(List<Subject> subjects) throws IOException {
+  void measure(List<ConnectedTarget> subjects) throws IOException {
     try (HttpCalls http = new HttpCalls(1)) {
       for (boolean writes : List.of(false, true)) {
         List<Scenario> phase = selected().stream().filter(it -> it.writes() == writes).toList();
         if (!phase.isEmpty()) {
-          turns.take(writes ? "writes" : "reads", subjects, it -> run(phase, it, subjects, http));
+          turns.runAll(writes ? "writes" : "reads", subjects, it -> run(phase, it, subjects, http));
         }
       }
     }
   }
 
-  private void run(List<Scenario> phase, Subject subject, List<Subject> all, HttpCalls http)
+  private void run(
+      List<Scenario> phase, ConnectedTarget subject, List<ConnectedTarget> all, HttpCalls http)
       throws IOException {
-    Subject.awaitRest(all);
+    ConnectedTarget.awaitIdle(all);
     ApiSession.Store store = Objects.requireNonNull(stores.get(subject));
     try (ApiSession session = new ApiSession(subject.connector, subject.endpoint(), http, store)) {
       for (Scenario scenario : phase) {
-        progress.now(scenario.name());
+        progress.showStatus(scenario.name());
         if (scenario.writes()) {
           session.compact();
         }
         repeat(scenario, session); // warm-up
         ThreadTimes before = ThreadTimes.of(subject.target.processes());
         int runs = repeat(scenario, session);
-        long cpuMs = ThreadTimes.of(subject.target.processes()).since(before).sum(OfThread::workMs);
+        long cpuMs =
+            ThreadTimes.of(subject.target.processes()).since(before).sum(ThreadUsage::workMs);
         if (!before.threads().isEmpty()) {
           add(cpuTimes, scenario.name() + ": CPU time", subject, 1e3 * cpuMs / runs);
         }
@@ -157,7 +159,8 @@ final class OperationsBench extends Workload {
     return runs;
   }
 
-  private static void add(Map<String, Metric> table, String title, Subject subject, double us) {
+  private static void add(
+      Map<String, Metric> table, String title, ConnectedTarget subject, double us) {
     table.computeIfAbsent(title, it -> Metric.time(it, "one client")).add(subject.name(), us);
   }
 

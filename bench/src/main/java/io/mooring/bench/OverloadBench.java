@@ -2,7 +2,7 @@ package io.mooring.bench;
 
 import static io.mooring.bench.RegistryScenario.await;
 
-import io.mooring.bench.load.Load;
+import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RetryStorm;
@@ -39,28 +39,28 @@ final class OverloadBench extends RoundsWorkload {
   @Option(names = "--retry-refused", description = "Also retry rejected puts, after one second")
   private boolean retriesRefused;
 
-  private final Metric best = Metric.rate("Best throughput", "4,096 clients");
+  private final Metric peak = Metric.rate("Best throughput", "4,096 clients");
   private final Metric offered =
       Metric.percent(
           "Offered",
           "as a percentage of peak, including retries; below 200%, the load generator was the"
               + " bottleneck");
-  private final Metric kept =
+  private final Metric goodput =
       Metric.percent(
           "Under overload", "puts completed within the deadline, as a percentage of peak");
   private final Metric recovery = Metric.time("Recovery", "until puts stop failing");
   private final Metric elections = Metric.count("Elections", "must be 0");
   private final Metric expired = Metric.count("Expired leases", "must be 0");
 
-  OverloadBench(Setup setup) {
+  OverloadBench(WorkloadContext setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(store, cluster, compaction, turns);
-    usualMembers = 3;
+    defaultMembers = 3;
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
-    Subject.awaitRest(all);
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
+    ConnectedTarget.awaitIdle(all);
     try (RegistryScenario scenario =
         new RegistryScenario(this, subject, subject.connector, INSTANCES)) {
       scenario.populate();
@@ -70,10 +70,10 @@ final class OverloadBench extends RoundsWorkload {
     }
   }
 
-  private void overload(Subject subject) throws IOException {
+  private void overload(ConnectedTarget subject) throws IOException {
     Timeline puts = new Timeline(progress);
-    try (Load load =
-        Load.connect(
+    try (ClientPool load =
+        ClientPool.connect(
             subject.connector, subject.recipients(), subject.space, SATURATING_CLIENTS, 1)) {
       load.run(Mix.parse("put", subject.space), 0, seconds, subject.compacting(seconds, puts));
     }
@@ -91,7 +91,7 @@ final class OverloadBench extends RoundsWorkload {
             Mix.parse("put", subject.space),
             rates,
             retriesRefused,
-            subject.compacting(rates.length, Load.Progress.NONE));
+            subject.compacting(rates.length, ClientPool.PhaseListener.NONE));
     int normalFrom =
         IntStream.range(seconds, rates.length)
                 .filter(second -> storm.failed()[second] > 0)
@@ -99,9 +99,9 @@ final class OverloadBench extends RoundsWorkload {
                 .orElse(seconds - 1)
             + 1;
     String target = subject.name();
-    best.add(target, bestRate);
+    peak.add(target, bestRate);
     offered.add(target, percentOf(bestRate, storm.sent()));
-    kept.add(target, percentOf(bestRate, storm.succeeded()));
+    goodput.add(target, percentOf(bestRate, storm.succeeded()));
     recovery.add(target, 1e6 * (normalFrom - seconds));
     elections.add(target, (double) (term(subject) - termBefore));
   }
@@ -110,7 +110,7 @@ final class OverloadBench extends RoundsWorkload {
     return 100.0 * Arrays.stream(countsBySecond, 0, seconds).sum() / Math.max(1, seconds * rate);
   }
 
-  private static long term(Subject subject) throws IOException {
+  private static long term(ConnectedTarget subject) throws IOException {
     return Recipients.status(subject.recipients().get(0), subject.admin).getRaftTerm();
   }
 
@@ -119,6 +119,6 @@ final class OverloadBench extends RoundsWorkload {
     String description =
         "Puts are sent at twice the peak rate for %s s and then at half of it for %s s, on %s.%s"
             .formatted(seconds, RECOVERY_SECONDS, store.data().describe(), cluster.describe());
-    return section(description, List.of(best, offered, kept, recovery, elections, expired));
+    return section(description, List.of(peak, offered, goodput, recovery, elections, expired));
   }
 }

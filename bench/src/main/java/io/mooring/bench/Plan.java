@@ -1,14 +1,14 @@
 package io.mooring.bench;
 
 import io.mooring.bench.Workload.Scope;
-import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector.Credentials;
 import io.mooring.bench.load.Dataset;
-import io.mooring.bench.options.Arguments;
+import io.mooring.bench.options.CredentialSource;
 import io.mooring.bench.options.EngineChoice;
+import io.mooring.bench.options.HostApplication;
 import io.mooring.bench.options.KeyOptions;
-import io.mooring.bench.options.Login;
-import io.mooring.bench.options.Program;
+import io.mooring.bench.options.RawOptions;
 import io.mooring.bench.options.RunOptions;
 import io.mooring.bench.target.Recipients;
 import java.io.IOException;
@@ -38,7 +38,7 @@ final class Plan {
    *
    * @param arguments the options, with a single value for each
    */
-  record Step(Arguments arguments, Setup setup, List<Workload> workloads) {}
+  record Step(RawOptions arguments, WorkloadContext setup, List<Workload> workloads) {}
 
   /**
    * The default store: large enough to tell the engines apart, yet all three fit in 8 GB of RAM.
@@ -63,10 +63,10 @@ final class Plan {
           + " latency or RAM usage, or how a large store behaves, because it ends before the JIT"
           + " compiler has warmed up.%s Run without --quick before you decide.";
 
-  private final Program program;
-  private final List<String> loads;
+  private final HostApplication program;
+  private final List<String> workloadNames;
 
-  final Arguments arguments;
+  final RawOptions arguments;
   final RunOptions run = new RunOptions();
   final Credentials credentials;
   final List<Step> steps = new ArrayList<>();
@@ -88,11 +88,16 @@ final class Plan {
    * @throws IllegalArgumentException if a workload or option is invalid; the message names it and
    *     says what is allowed
    */
-  Plan(List<String> named, Arguments arguments, Login login, Program program, Progress progress) {
+  Plan(
+      List<String> named,
+      RawOptions arguments,
+      CredentialSource login,
+      HostApplication program,
+      ProgressDisplay progress) {
     this.arguments = arguments;
     this.program = program;
     arguments.applyTo(run);
-    if (program.commit().equals(Program.UNKNOWN_COMMIT)) {
+    if (program.commit().equals(HostApplication.UNKNOWN_COMMIT)) {
       warnings.add(
           "This build does not know its commit, so the report cannot name it. To publish results,"
               + " build Mooring from a Git checkout with git on the PATH.");
@@ -103,23 +108,23 @@ final class Plan {
     }
     boolean logsIn = !run.endpoints().isEmpty();
     credentials = logsIn || run.like() != null ? login.credentials(logsIn) : Credentials.NONE;
-    loads = new ArrayList<>(named);
+    workloadNames = new ArrayList<>(named);
     addObservedMix();
-    if (loads.isEmpty()) {
-      loads.add(MixBench.REGISTRY_CALLS);
+    if (workloadNames.isEmpty()) {
+      workloadNames.add(MixBench.REGISTRY_CALLS);
     }
     // Don't load the large default store into a running server unless the user asks for it.
     boolean isRegistry = named.isEmpty() && run.endpoints().isEmpty();
     boolean hasLargeStore = isRegistry || run.isProduction();
-    Arguments complete =
+    RawOptions complete =
         arguments
             .withDefaults(run.isQuick() ? QUICK_DEFAULTS : Map.of())
             .withDefaults(run.isQuick() && hasLargeStore ? QUICK_STORE : Map.of())
             .withDefaults(run.isProduction() ? PRODUCTION_DEFAULTS : Map.of())
             .withDefaults(isRegistry ? REGISTRY_DEFAULTS : Map.of());
     Map<Path, Dataset> backups = new HashMap<>();
-    for (Arguments ofStep : complete.steps()) {
-      steps.add(step(ofStep, Setup.of(program, run, backups, isRegistry, progress)));
+    for (RawOptions ofStep : complete.steps()) {
+      steps.add(step(ofStep, WorkloadContext.of(program, run, backups, isRegistry, progress)));
     }
     engines = chooseEngines();
     // Check these last, because a mistyped workload would make all of its options appear unused.
@@ -135,22 +140,23 @@ final class Plan {
     }
     try {
       observed = ObservedMix.of(program.readMetrics(server, credentials), Instant.now());
-      loads.add(observed.mix());
+      workloadNames.add(observed.mix());
     } catch (IOException e) {
       String cause = "--like: %s: %s".formatted(server, e.getMessage());
-      if (loads.isEmpty()) {
+      if (workloadNames.isEmpty()) {
         throw new IllegalArgumentException(cause, e);
       }
       warnings.add(cause + ". Running only the other workloads.");
     }
   }
 
-  private Step step(Arguments ofStep, Setup setup) {
+  private Step step(RawOptions ofStep, WorkloadContext setup) {
     ofStep.applyTo(setup.cluster().members());
-    List<Workload> workloads = loads.stream().map(word -> Workloads.named(word, setup)).toList();
+    List<Workload> workloads =
+        workloadNames.stream().map(word -> Workloads.named(word, setup)).toList();
     for (Workload load : workloads) {
       load.optionHolders().forEach(ofStep::applyTo);
-      setup.cluster().members().prefer(load.usualMembers);
+      setup.cluster().members().raiseDefault(load.defaultMembers);
     }
     for (Workload load : workloads) {
       checkScope(load, setup);
@@ -166,11 +172,11 @@ final class Plan {
     return new Step(ofStep, setup, workloads);
   }
 
-  private void checkScope(Workload load, Setup setup) {
-    if (run.isProduction() && !load.suitsProduction) {
+  private void checkScope(Workload load, WorkloadContext setup) {
+    if (run.isProduction() && !load.supportsProduction) {
       throw new IllegalArgumentException(load.name() + " does not support --production");
     }
-    if (run.isQuick() && !load.suitsQuick) {
+    if (run.isQuick() && !load.supportsQuick) {
       throw new IllegalArgumentException(
           ("--quick supports only request mixes, watch and size; for the options that shorten %s,"
                   + " see `mooring help bench %s`")
@@ -204,7 +210,7 @@ final class Plan {
 
   private List<EngineChoice> chooseEngines() {
     List<EngineChoice> chosen =
-        run.engines().isEmpty() ? usualEngines() : run.engines().stream().distinct().toList();
+        run.engines().isEmpty() ? defaultEngines() : run.engines().stream().distinct().toList();
     if (chosen.size() < run.engines().size()) {
       ignored.put("a duplicate entry in --engines", "each engine is measured once");
     }
@@ -219,20 +225,20 @@ final class Plan {
     }
     if (isGiven("--engines")
         && chosen.size() > 1
-        && allLoads(scope -> scope == Scope.OWN_MEMBERS_OF_ONE_ENGINE)) {
+        && allScopesMatch(scope -> scope == Scope.OWN_MEMBERS_OF_ONE_ENGINE)) {
       throw new IllegalArgumentException(
-          "--engines: only one engine can be used with " + anyLoad());
+          "--engines: only one engine can be used with " + describeWorkloads());
     }
     return chosen;
   }
 
-  private List<EngineChoice> usualEngines() {
+  private List<EngineChoice> defaultEngines() {
     if (!run.endpoints().isEmpty()) {
       return List.of();
     }
     // The catalog is the same on every engine, so one is enough.
     boolean oneSuffices =
-        allLoads(Scope::startsOwnMembers)
+        allScopesMatch(Scope::startsOwnMembers)
             && program.engines().contains(EngineChoice.DEFAULT_ENGINE);
     return (oneSuffices ? List.of(EngineChoice.DEFAULT_ENGINE) : program.engines())
         .stream().map(EngineChoice::parse).toList();
@@ -240,38 +246,40 @@ final class Plan {
 
   /** Finds the options that no workload declares, or that {@code --from} overrides. */
   private void findUnusedOptions() {
-    Set<String> used = new HashSet<>(Login.USER_OPTIONS);
-    used.addAll(Login.TLS_OPTIONS);
+    Set<String> used = new HashSet<>(CredentialSource.USER_OPTIONS);
+    used.addAll(CredentialSource.TLS_OPTIONS);
     arguments.declaredBy(run).forEach(option -> used.add(option.longestName()));
     for (Workload load : steps.get(0).workloads()) {
       Workloads.optionsOf(load, arguments).forEach(option -> used.add(option.longestName()));
     }
-    if (allLoads(scope -> scope != Scope.ANY_SERVER)) {
+    if (allScopesMatch(scope -> scope != Scope.ANY_SERVER)) {
       used.remove("--endpoints");
     }
     for (String option : arguments.names()) {
       if (!used.contains(option)) {
-        ignore(option, "it is not used by " + anyLoad());
+        ignore(option, "it is not used by " + describeWorkloads());
       }
     }
     if (steps.get(0).setup().store().keys().isFromBackup()) {
-      KeyOptions.OF_GENERATED_DATA.forEach(option -> ignore(option, "the data comes from --from"));
+      KeyOptions.GENERATED_DATA_OPTIONS.forEach(
+          option -> ignore(option, "the data comes from --from"));
     }
   }
 
   private void findUnusedConnectionOptions() {
     if (steps.stream().allMatch(step -> step.setup().cluster().size() == 1)) {
       ignore("--to", "there is only one member");
-      if (!allLoads(Scope::startsOwnMembers)) {
+      if (!allScopesMatch(Scope::startsOwnMembers)) {
         ignore("--peer-delay", "there is only one member");
       }
     }
     if (run.endpoints().isEmpty()) {
-      Login.USER_OPTIONS.forEach(option -> ignore(option, "it applies only to --endpoints"));
+      CredentialSource.USER_OPTIONS.forEach(
+          option -> ignore(option, "it applies only to --endpoints"));
     }
     if (Stream.concat(run.endpoints().stream(), Stream.ofNullable(run.like()))
         .noneMatch(Endpoint::tls)) {
-      for (String option : Login.TLS_OPTIONS) {
+      for (String option : CredentialSource.TLS_OPTIONS) {
         ignore(option, "no URL in --endpoints or --like uses https");
       }
     }
@@ -313,12 +321,12 @@ final class Plan {
     return arguments.names().contains(option);
   }
 
-  private boolean allLoads(Predicate<Scope> test) {
+  private boolean allScopesMatch(Predicate<Scope> test) {
     return steps.get(0).workloads().stream().map(load -> load.scope).allMatch(test);
   }
 
-  private String anyLoad() {
-    return String.join(" or ", loads);
+  private String describeWorkloads() {
+    return String.join(" or ", workloadNames);
   }
 
   /** Returns all engine options for a target's members, by name. */

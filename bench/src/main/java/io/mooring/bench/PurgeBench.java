@@ -3,8 +3,8 @@ package io.mooring.bench;
 import com.google.protobuf.MessageLite;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.KeySpace;
-import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.report.Latencies;
@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
         "Measures put latency while one request deletes all keys, and while a compaction removes"
             + " them.")
 final class PurgeBench extends RoundsWorkload {
-  private static final int LONGEST_SECONDS = 300;
+  private static final int MAX_SECONDS = 300;
 
   @Option(names = "--rate", description = "Puts per second [1000]")
   private int rate = 1_000;
@@ -58,26 +58,28 @@ final class PurgeBench extends RoundsWorkload {
     }
   }
 
-  PurgeBench(Setup setup) {
+  PurgeBench(WorkloadContext setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(store, clients, cluster, turns);
   }
 
   @Override
-  void warmUp(Subject subject) throws IOException {
-    subject.load().run(Mix.parse("put", subject.space), 0, warmUpSeconds, Load.Progress.NONE);
+  void warmUp(ConnectedTarget subject) throws IOException {
+    subject
+        .load()
+        .run(Mix.parse("put", subject.space), 0, warmUpSeconds, ClientPool.PhaseListener.NONE);
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     String target = subject.name();
-    Subject.awaitRest(all);
-    Recorder puts = put(subject, seconds, Load.Progress.NONE);
+    ConnectedTarget.awaitIdle(all);
+    Recorder puts = put(subject, seconds, ClientPool.PhaseListener.NONE);
     alone.add(target, (double) puts.allLatencies().getMaxValue());
-    putBeside(subject, delete, "DeleteRange", KeySpace.deleteAll());
+    measurePutsDuring(subject, delete, "DeleteRange", KeySpace.deleteAll());
     CompactionRequest physical =
         CompactionRequest.newBuilder().setRevision(subject.revision()).setPhysical(true).build();
-    putBeside(subject, compact, "Compact", physical);
+    measurePutsDuring(subject, compact, "Compact", physical);
     subject.fill();
   }
 
@@ -104,25 +106,26 @@ final class PurgeBench extends RoundsWorkload {
    * Sends a request while puts are running. The puts continue after its response, while the target
    * finishes the work in the background.
    */
-  private void putBeside(Subject subject, Phase phase, String method, MessageLite request)
-      throws IOException {
+  private void measurePutsDuring(
+      ConnectedTarget subject, Phase phase, String method, MessageLite request) throws IOException {
     String target = subject.name();
     Endpoint member = subject.recipients().get(0);
     Call call = new Call(() -> subject.admin.send(member, "/etcdserverpb.KV/" + method, request));
-    Recorder puts = put(subject, LONGEST_SECONDS, call);
+    Recorder puts = put(subject, MAX_SECONDS, call);
     latencies.add(target, puts.allLatencies());
     phase.slowestPut.add(target, (double) puts.allLatencies().getMaxValue());
     phase.medianPut.add(target, (double) puts.allLatencies().getValueAtPercentile(50));
     if (call.succeeded) {
-      phase.duration.add(target, (call.answeredNs - call.sentNs) / 1_000.0);
+      phase.duration.add(target, (call.respondedNs - call.sentNs) / 1_000.0);
     } else {
       warnings.add("%s: the %s failed or timed out.".formatted(target, phase.name));
     }
   }
 
-  private Recorder put(Subject subject, double seconds, Load.Progress watcher) throws IOException {
-    Recorder puts = subject.load().run(Mix.parse("put", subject.space), rate, seconds, watcher);
-    warnings.addAll(subject.failures(puts));
+  private Recorder put(ConnectedTarget subject, double seconds, ClientPool.PhaseListener listener)
+      throws IOException {
+    Recorder puts = subject.load().run(Mix.parse("put", subject.space), rate, seconds, listener);
+    warnings.addAll(subject.failureWarnings(puts));
     return puts;
   }
 
@@ -130,10 +133,10 @@ final class PurgeBench extends RoundsWorkload {
    * Sends a request after the first put succeeds, and stops the puts {@code --seconds} after its
    * response.
    */
-  private final class Call implements Load.Progress {
+  private final class Call implements ClientPool.PhaseListener {
     private final Supplier<CompletableFuture<?>> request;
     private long sentNs;
-    private volatile long answeredNs;
+    private volatile long respondedNs;
     private volatile boolean succeeded;
 
     Call(Supplier<CompletableFuture<?>> request) {
@@ -141,20 +144,20 @@ final class PurgeBench extends RoundsWorkload {
     }
 
     @Override
-    public boolean mayStop(double elapsedSeconds, long answeredPuts) {
-      if (sentNs == 0 && answeredPuts > 0) {
+    public boolean mayStop(double elapsedSeconds, long acknowledgedPuts) {
+      if (sentNs == 0 && acknowledgedPuts > 0) {
         sentNs = System.nanoTime();
         CompletableFuture<?> unused =
             request
                 .get()
                 .whenComplete(
                     (reply, failure) -> {
-                      answeredNs = System.nanoTime();
+                      respondedNs = System.nanoTime();
                       succeeded = failure == null;
                     });
       }
       long afterNs = (long) (seconds * 1e9);
-      return answeredNs != 0 && System.nanoTime() - answeredNs > afterNs;
+      return respondedNs != 0 && System.nanoTime() - respondedNs > afterNs;
     }
   }
 }

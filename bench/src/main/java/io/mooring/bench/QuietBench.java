@@ -4,7 +4,7 @@ import static io.mooring.bench.RegistryScenario.await;
 
 import io.mooring.bench.Sampler.Period;
 import io.mooring.bench.Sampler.Step;
-import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
@@ -40,9 +40,9 @@ sealed class QuietBench extends RegistryPreset {
           "Runs the quiet workload. The leader is killed and restarted a third of the way through,"
               + " and all clients reconnect at the same time after two thirds.")
   static final class WithFaults extends QuietBench {
-    WithFaults(Setup setup) {
+    WithFaults(WorkloadContext setup) {
       super(setup);
-      suitsProduction = false;
+      supportsProduction = false;
     }
 
     @Override
@@ -119,12 +119,12 @@ sealed class QuietBench extends RegistryPreset {
     }
   }
 
-  QuietBench(Setup setup) {
+  QuietBench(WorkloadContext setup) {
     super(setup, Scope.DISPOSABLE_SERVERS, 5_000);
     latencies = new Latencies("Event delivery to each watcher");
     uses(members, turns);
-    usualMembers = 3;
-    turns.prefer(1);
+    defaultMembers = 3;
+    turns.setDefault(1);
   }
 
   @Override
@@ -137,7 +137,7 @@ sealed class QuietBench extends RegistryPreset {
   }
 
   @Override
-  void restore(Subject subject) throws IOException {
+  void restore(ConnectedTarget subject) throws IOException {
     subject.startEmpty();
     subject.fill();
   }
@@ -172,7 +172,7 @@ sealed class QuietBench extends RegistryPreset {
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     // Kill the other targets, because even idle members use significant CPU relative to this
     // workload.
     all.forEach(one -> one.servers().killAll());
@@ -180,10 +180,10 @@ sealed class QuietBench extends RegistryPreset {
     String target = subject.name();
     try (RegistryScenario scenario = new RegistryScenario(this, subject)) {
       List<Period> idle = idle(scenario);
-      await(scenario.clients.connect(scenario.shape.callsAtOnce()));
+      await(scenario.clients.connect(scenario.shape.concurrency()));
       double registrationUs = scenario.populate();
       Period run = serve(scenario);
-      Registry.Outcome outcome = scenario.verify(target);
+      RegistryClients.Outcome outcome = scenario.verify(target);
       reportLoad(target, run, subject.leader());
       reportIdle(target, "first", idle.get(0));
       reportIdle(target, "last", idle.get(2));
@@ -197,7 +197,7 @@ sealed class QuietBench extends RegistryPreset {
       await(scenario.clients.finish());
     }
     try (RegistryScenario again = new RegistryScenario(this, subject)) {
-      await(again.clients.connect(again.shape.callsAtOnce()));
+      await(again.clients.connect(again.shape.concurrency()));
       metrics
           .of(Metric.time("Registration, warm members", "repeated after the workload"))
           .add(target, again.register());
@@ -206,7 +206,7 @@ sealed class QuietBench extends RegistryPreset {
 
   /** Samples the members without clients, and returns the first, middle and last periods. */
   private List<Period> idle(RegistryScenario scenario) throws IOException {
-    progress.now("idle");
+    progress.showStatus("idle");
     double window = Math.min(IDLE_WINDOW_SECONDS, idleSeconds / 2);
     Sampler sampler = new Sampler(scenario, progress);
     return List.of(
@@ -214,7 +214,7 @@ sealed class QuietBench extends RegistryPreset {
   }
 
   private Period serve(RegistryScenario scenario) throws IOException {
-    Subject subject = scenario.cluster;
+    ConnectedTarget subject = scenario.cluster;
     Schedule schedule = Schedule.of(seconds);
     stepSeconds = schedule.stepSeconds;
     Sampler.Faults faults =
@@ -233,7 +233,7 @@ sealed class QuietBench extends RegistryPreset {
     Period run = sampler.run(schedule.steps, stepSeconds, faults, cost);
     await(restarts);
     if (hasFaults) {
-      subject.awaitReturn();
+      subject.awaitRestart();
     }
     return run;
   }

@@ -2,7 +2,7 @@ package io.mooring.bench;
 
 import static io.mooring.bench.RegistryScenario.await;
 
-import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.support.Text;
@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 final class RegisterBench extends RegistryPreset {
 
   private static final int CHANGES_PER_SECOND = 50;
-  private static final int PATIENCE_SECONDS = 300;
+  private static final int TIMEOUT_SECONDS = 300;
 
   @Option(
       names = "--watchers",
@@ -35,7 +35,7 @@ final class RegisterBench extends RegistryPreset {
   @Option(names = "--seconds", description = "Duration of the updates after registration [3s]")
   private double seconds = 3;
 
-  RegisterBench(Setup setup) {
+  RegisterBench(WorkloadContext setup) {
     super(setup, Scope.DISPOSABLE_SERVERS, 1_000);
     uses(members, turns);
   }
@@ -55,13 +55,13 @@ final class RegisterBench extends RegistryPreset {
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
-    Subject.awaitRest(all);
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
+    ConnectedTarget.awaitIdle(all);
     subject.startEmpty();
     String target = subject.name();
     try (RegistryScenario scenario = new RegistryScenario(this, subject)) {
-      Registry registry = scenario.clients;
-      await(registry.connect(scenario.shape.callsAtOnce()));
+      RegistryClients registry = scenario.clients;
+      await(registry.connect(scenario.shape.concurrency()));
       await(registry.watch());
       long startNs = System.nanoTime();
       await(registry.register());
@@ -69,7 +69,7 @@ final class RegisterBench extends RegistryPreset {
       metrics
           .of(Metric.time("All instances register", "until all watchers have received them"))
           .add(target, RegistryScenario.microsSince(startNs));
-      Waits.await(registry.change(CHANGES_PER_SECOND, seconds), seconds + PATIENCE_SECONDS);
+      Waits.await(registry.change(CHANGES_PER_SECOND, seconds), seconds + TIMEOUT_SECONDS);
       Histogram samples = awaitWatchers(registry);
       latencies.add(target, samples);
       metrics
@@ -78,8 +78,8 @@ final class RegisterBench extends RegistryPreset {
     }
   }
 
-  private static Histogram awaitWatchers(Registry registry) throws IOException {
-    Registry.Outcome outcome = await(registry.outcome(PATIENCE_SECONDS));
+  private static Histogram awaitWatchers(RegistryClients registry) throws IOException {
+    RegistryClients.Outcome outcome = await(registry.outcome(TIMEOUT_SECONDS));
     if (outcome.missed() > 0) {
       throw new IOException(Text.format("watchers missed %,d events", outcome.missed()));
     }

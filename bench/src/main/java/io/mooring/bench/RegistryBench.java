@@ -3,7 +3,7 @@ package io.mooring.bench;
 import static io.mooring.bench.RegistryScenario.await;
 import static io.mooring.bench.RegistryScenario.microsSince;
 
-import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.support.Text;
@@ -36,7 +36,7 @@ final class RegistryBench extends RegistryPreset {
   private static final int PART_SECONDS = 6;
 
   /** Caps the size of the deploy, whose puts are all in flight on one connection. */
-  private static final int MAX_RELEASED = 8_000;
+  private static final int MAX_DEPLOYED = 8_000;
 
   @Option(
       names = "--watchers",
@@ -62,7 +62,7 @@ final class RegistryBench extends RegistryPreset {
   private final Metric expired =
       details.of(Metric.count("Instances that vanished although renewed", ""));
 
-  RegistryBench(Setup setup) {
+  RegistryBench(WorkloadContext setup) {
     super(setup, Scope.ANY_SERVER, 1_000);
     uses(store, members, turns);
   }
@@ -82,30 +82,30 @@ final class RegistryBench extends RegistryPreset {
         shape().ttlSeconds(),
         watchers,
         CHANGES_PER_SECOND,
-        released(),
+        deployedCount(),
         members.count() > 2 ? ". The leader is killed halfway through" : "",
-        dying(),
+        expiringCount(),
         store.data().describe(),
         Recipients.ALL.describe(cluster.size()));
   }
 
-  private int released() {
-    return Math.min(MAX_RELEASED, Math.max(1, instances / 5));
+  private int deployedCount() {
+    return Math.min(MAX_DEPLOYED, Math.max(1, instances / 5));
   }
 
-  private int dying() {
+  private int expiringCount() {
     return Math.max(1, instances / 10);
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     String target = subject.name();
     try (RegistryScenario scenario = new RegistryScenario(this, subject)) {
-      Registry registry = scenario.clients;
+      RegistryClients registry = scenario.clients;
       UsageMeter meter = new UsageMeter(subject.target.processes());
       register.add(target, scenario.populate());
       await(registry.change(CHANGES_PER_SECOND, PART_SECONDS));
-      registry.deploy(released());
+      registry.deploy(deployedCount());
       int killed = -1;
       double cpuMs = 0;
       if (members.count() > 2 && subject.target instanceof LocalServers servers) {
@@ -120,8 +120,9 @@ final class RegistryBench extends RegistryPreset {
       int seconds = scenario.shape.ttlSeconds() * 3 / 2;
       await(registry.change(CHANGES_PER_SECOND, seconds));
       renewals.add(target, (registry.renewed() - renewedBefore) * 1e6 / microsSince(releasedNs));
-      Registry.Outcome outcome = scenario.verify(target);
-      Histogram expiries = await(registry.die(dying(), RegistryScenario.LOSS_TIMEOUT_SECONDS));
+      RegistryClients.Outcome outcome = scenario.verify(target);
+      Histogram expiries =
+          await(registry.stopRenewing(expiringCount(), RegistryScenario.LOSS_TIMEOUT_SECONDS));
       if (expiries.getTotalCount() > 0) {
         late.add(target, (double) expiries.getValueAtPercentile(99));
       }
@@ -131,7 +132,7 @@ final class RegistryBench extends RegistryPreset {
       }
       if (killed >= 0) {
         subject.servers().startMember(killed);
-        subject.awaitReturn();
+        subject.awaitRestart();
       }
       latencies.add(target, outcome.latencies());
       last.add(target, (double) outcome.latencies().getValueAtPercentile(50));

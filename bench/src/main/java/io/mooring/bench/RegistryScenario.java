@@ -2,16 +2,16 @@ package io.mooring.bench;
 
 import static io.mooring.bench.support.Waits.during;
 
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.load.Registry;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.load.OpenLoopTraffic;
+import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
-import io.mooring.bench.load.Traffic;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.LocalServers;
-import io.mooring.bench.target.Production;
+import io.mooring.bench.target.ProductionSettings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,25 +35,26 @@ final class RegistryScenario implements AutoCloseable {
   /** For a step without a fixed duration, such as registering 100,000 instances. */
   static final int TIMEOUT_SECONDS = 1_800;
 
-  final Subject cluster;
-  final Connector connector;
+  final ConnectedTarget cluster;
+  final GrpcConnector connector;
   final RegistryShape shape;
-  final Registry clients;
-  final Traffic traffic;
+  final RegistryClients clients;
+  final OpenLoopTraffic traffic;
   private final Workload workload;
   private boolean ownsCluster;
 
   /** Creates the clients, which connect lazily. */
-  RegistryScenario(Workload workload, Subject cluster, Connector connector, RegistryShape shape) {
+  RegistryScenario(
+      Workload workload, ConnectedTarget cluster, GrpcConnector connector, RegistryShape shape) {
     this.workload = workload;
     this.cluster = cluster;
     this.connector = connector;
     this.shape = shape;
-    clients = new Registry(connector, cluster.target.endpoints(), shape);
-    traffic = new Traffic(clients);
+    clients = new RegistryClients(connector, cluster.target.endpoints(), shape);
+    traffic = new OpenLoopTraffic(clients);
   }
 
-  RegistryScenario(RegistryPreset preset, Subject cluster) {
+  RegistryScenario(RegistryPreset preset, ConnectedTarget cluster) {
     this(preset, cluster, cluster.connector, preset.shape());
   }
 
@@ -65,14 +66,14 @@ final class RegistryScenario implements AutoCloseable {
    * @param flags additional flags for all members
    */
   static RegistryScenario production(
-      RegistryPreset preset, Subject target, List<String> engines, List<String> flags)
+      RegistryPreset preset, ConnectedTarget target, List<String> engines, List<String> flags)
       throws IOException {
-    target.servers().dismiss();
+    target.servers().killAndForget();
     LocalServers servers = target.servers().variant("registry");
-    servers.secure(preset.setup.program()::makeCertificates);
+    servers.enableTls(preset.setup.program()::makeCertificates);
     List<List<String>> flagsByMember = new ArrayList<>();
     for (String engine : engines) {
-      List<String> own = new ArrayList<>(Production.registryFlags());
+      List<String> own = new ArrayList<>(ProductionSettings.registryFlags());
       own.add("--audit-log=" + servers.file("audit-" + flagsByMember.size() + ".log"));
       own.add("--storage-engine=" + engine);
       own.addAll(flags);
@@ -80,7 +81,7 @@ final class RegistryScenario implements AutoCloseable {
     }
     servers.start(flagsByMember);
     RegistryScenario scenario =
-        new RegistryScenario(preset, new Subject(servers, target.connector, preset.setup));
+        new RegistryScenario(preset, new ConnectedTarget(servers, target.connector, preset.setup));
     scenario.ownsCluster = true;
     try {
       scenario.populate();
@@ -125,7 +126,7 @@ final class RegistryScenario implements AutoCloseable {
 
   /** Registers all instances and returns the elapsed microseconds. */
   double register() throws IOException {
-    workload.progress.now("registering");
+    workload.progress.showStatus("registering");
     long startNs = System.nanoTime();
     await(clients.register());
     return microsSince(startNs);
@@ -133,18 +134,18 @@ final class RegistryScenario implements AutoCloseable {
 
   /** Returns how many instances are replaced per second, after a warm-up of the same length. */
   double peakRate(double seconds) throws IOException {
-    Waits.await(clients.reregisterAtOnce(during(seconds)), seconds + TIMEOUT_SECONDS);
+    Waits.await(clients.reregisterAtFullSpeed(during(seconds)), seconds + TIMEOUT_SECONDS);
     long startNs = System.nanoTime();
     int replaced =
-        Waits.await(clients.reregisterAtOnce(during(seconds)), seconds + TIMEOUT_SECONDS);
+        Waits.await(clients.reregisterAtFullSpeed(during(seconds)), seconds + TIMEOUT_SECONDS);
     return replaced * 1e6 / microsSince(startNs);
   }
 
   /**
    * Waits until the watchers have received all changes, and warns about anything lost or rejected.
    */
-  Registry.Outcome verify(String target) throws IOException {
-    Registry.Outcome outcome = await(clients.outcome(LOSS_TIMEOUT_SECONDS));
+  RegistryClients.Outcome verify(String target) throws IOException {
+    RegistryClients.Outcome outcome = await(clients.outcome(LOSS_TIMEOUT_SECONDS));
     workload.warnings.addAll(outcome.warnings(target));
     return outcome;
   }
@@ -155,7 +156,7 @@ final class RegistryScenario implements AutoCloseable {
    */
   ToDoubleFunction<String> metrics(int member) throws IOException {
     Endpoint endpoint = cluster.target.endpoints().get(member);
-    Production production = Objects.requireNonNull(cluster.servers().production());
+    ProductionSettings production = Objects.requireNonNull(cluster.servers().production());
     String page = workload.setup.program().readMetrics(endpoint, production.user());
     return name -> {
       Matcher line = Pattern.compile("(?m)^" + name + " (\\S+)$").matcher(page);
@@ -164,9 +165,9 @@ final class RegistryScenario implements AutoCloseable {
   }
 
   /** Lists this cluster among the report's targets, under the given name. */
-  void listAs(String name) {
+  void addToReportAs(String name) {
     String version = "Mooring " + workload.setup.program().version();
-    workload.peers.add(new Report.TargetFacts(name, version, cluster.target.command()));
+    workload.additionalTargets.add(new Report.TargetInfo(name, version, cluster.target.command()));
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.mooring.bench;
 
-import io.mooring.bench.load.Load;
+import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
@@ -28,22 +28,22 @@ final class RestartBench extends RoundsWorkload {
           "Back after a crash", "from the restart after SIGKILL to the first successful put");
   private final Metric rested = Metric.time("The same at rest", "killed again a few seconds later");
 
-  RestartBench(Setup setup) {
+  RestartBench(WorkloadContext setup) {
     super(setup, Scope.STARTED_SERVERS);
     uses(store, clients, cluster, compaction, turns);
-    suitsProduction = false;
+    supportsProduction = false;
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     if (subject.target instanceof LocalServers) {
-      subject.put(seconds, Load.Progress.NONE);
+      subject.put(seconds, ClientPool.PhaseListener.NONE);
       killed.add(subject.name(), restart(subject) / 1_000.0);
       Waits.pause(SizeBench.SETTLE_MS);
       rested.add(subject.name(), restart(subject) / 1_000.0);
-      subject.awaitReturn();
-      subject.compactionWarnings(); // discard: the kill may have aborted a compaction
-      Subject.awaitRest(all);
+      subject.awaitRestart();
+      subject.takeCompactionWarnings(); // discard: the kill may have aborted a compaction
+      ConnectedTarget.awaitIdle(all);
     }
   }
 
@@ -59,7 +59,7 @@ final class RestartBench extends RoundsWorkload {
     return section(description, List.of(killed, rested));
   }
 
-  private static long restart(Subject subject) throws IOException {
+  private static long restart(ConnectedTarget subject) throws IOException {
     LocalServers servers = subject.servers();
     servers.killAll();
     long startNs = System.nanoTime();

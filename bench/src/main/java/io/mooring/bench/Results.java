@@ -5,15 +5,15 @@ import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.bench.Plan.Step;
 import io.mooring.bench.load.Dataset;
 import io.mooring.bench.options.EngineChoice;
-import io.mooring.bench.report.Advice.Candidate;
-import io.mooring.bench.report.Doubt;
-import io.mooring.bench.report.Doubts;
 import io.mooring.bench.report.Growth;
+import io.mooring.bench.report.Recommendation.Candidate;
+import io.mooring.bench.report.ReliabilityIssue;
+import io.mooring.bench.report.ReliabilityIssues;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.report.Verdict;
-import io.mooring.bench.target.Machine;
+import io.mooring.bench.target.HostInfo;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -49,15 +49,15 @@ final class Results {
   private final Plan plan;
   private final String commandLine;
   private final String commit;
-  private final Machine machine;
+  private final HostInfo machine;
 
   /** The first step's data set. That is enough, because all steps share the same backup, if any. */
   private final Dataset data;
 
   private final List<Candidate> engines = new ArrayList<>();
-  private final Map<String, Report.TargetFacts> targets = new LinkedHashMap<>();
-  private final Set<String> lostTargets = new HashSet<>();
-  private final Set<Doubt> doubts = EnumSet.noneOf(Doubt.class);
+  private final Map<String, Report.TargetInfo> targets = new LinkedHashMap<>();
+  private final Set<String> failedTargets = new HashSet<>();
+  private final Set<ReliabilityIssue> doubts = EnumSet.noneOf(ReliabilityIssue.class);
   final List<String> warnings;
   private final Map<Measurement, Section> finished = new LinkedHashMap<>();
   private @Nullable Measurement running;
@@ -70,24 +70,24 @@ final class Results {
     this.commandLine = commandLine;
     this.commit = commit;
     Path directory = plan.run.dataDirectory();
-    this.machine = Machine.describe(directory);
+    this.machine = HostInfo.describe(directory);
     this.data = plan.steps.get(0).setup().store().data();
     this.warnings = new ArrayList<>(plan.warnings);
     @Nullable ObservedMix observed = plan.observed;
     if (observed != null) {
       warnings.add("The last workload is the mix from --like. " + ObservedMix.LIMITS);
     }
-    if (Machine.isInMemory(directory)) {
+    if (HostInfo.isRamDisk(directory)) {
       warnings.add(
           ("The data directory (%s) is on a RAM disk, where fsync is free. Use"
                   + " --data-dir to choose a real disk.")
               .formatted(directory));
     }
     if (plan.steps.get(0).setup().store().totalBytes() < MIN_COMPARABLE_BYTES) {
-      doubts.add(Doubt.SMALL_STORE);
+      doubts.add(ReliabilityIssue.SMALL_STORE);
     }
     if (plan.run.isQuick()) {
-      doubts.add(Doubt.QUICK_RUN);
+      doubts.add(ReliabilityIssue.QUICK_RUN);
     }
     String current = observed == null ? EngineChoice.DEFAULT_ENGINE : observed.engine();
     for (EngineChoice choice : plan.engines) {
@@ -97,15 +97,15 @@ final class Results {
     }
   }
 
-  void started(Report.TargetFacts target) {
+  void recordTarget(Report.TargetInfo target) {
     targets.putIfAbsent(target.name(), target);
   }
 
   /** Records that a target has failed and is excluded from the rest of the run. */
-  void lost(String target, String cause) {
-    lostTargets.add(target);
+  void recordFailure(String target, String cause) {
+    failedTargets.add(target);
     if (Targets.isEngine(target) && !cause.startsWith(Targets.TOO_LARGE)) {
-      doubts.add(Doubt.LOST_CANDIDATE);
+      doubts.add(ReliabilityIssue.LOST_CANDIDATE);
     }
     warnings.add("%s failed, so its results are incomplete: %s".formatted(target, cause));
   }
@@ -118,8 +118,8 @@ final class Results {
   /** Stores the final results of the running workload. */
   void finish() {
     if (running != null) {
-      finished.put(running, running.load.report().snapshot(data::conceal));
-      running.load.peers.forEach(this::started);
+      finished.put(running, running.load.report().snapshot(data::redact));
+      running.load.additionalTargets.forEach(this::recordTarget);
       running = null;
     }
   }
@@ -133,8 +133,8 @@ final class Results {
   Report partialReport() {
     Map<Measurement, Section> sections = new LinkedHashMap<>(finished);
     if (running != null) {
-      running.load.peers.forEach(this::started);
-      Section part = running.load.report().snapshot(data::conceal);
+      running.load.additionalTargets.forEach(this::recordTarget);
+      Section part = running.load.report().snapshot(data::redact);
       if (!part.metrics().isEmpty()) {
         sections.put(running, part);
       }
@@ -144,23 +144,24 @@ final class Results {
 
   private Report report(Map<Measurement, Section> sections, boolean complete) {
     List<String> allWarnings = new ArrayList<>(warnings);
-    allWarnings.replaceAll(data::conceal);
-    Set<Doubt> allDoubts = new HashSet<>(doubts);
+    allWarnings.replaceAll(data::redact);
+    Set<ReliabilityIssue> allDoubts = new HashSet<>(doubts);
     Set<String> rising = new HashSet<>();
     for (Measurement measured : sections.keySet()) {
       allDoubts.addAll(measured.load.doubts().keySet());
-      rising.addAll(measured.load.warmUp.stillRising());
+      rising.addAll(measured.load.warmUp.stillWarmingUp());
     }
     if (!complete) {
-      allDoubts.add(Doubt.INTERRUPTED);
+      allDoubts.add(ReliabilityIssue.INTERRUPTED);
       allWarnings.add(
           0, "The run was interrupted, so some workloads, rounds or targets are missing.");
     }
     @Nullable String growing = plan.arguments.growing();
     List<Section> plain = growing == null ? List.copyOf(sections.values()) : List.of();
     @Nullable Verdict verdict =
-        Verdict.of(plain, engines, lostTargets, new Doubts(allDoubts, rising), heapMib());
-    if (verdict != null && verdict.isAffectedBy(Doubt.SMALL_STORE)) {
+        Verdict.of(
+            plain, engines, failedTargets, new ReliabilityIssues(allDoubts, rising), heapMib());
+    if (verdict != null && verdict.isAffectedBy(ReliabilityIssue.SMALL_STORE)) {
       allWarnings.add(
           ("With less than %s of data, database sizes mostly reflect fixed overhead and"
                   + " unflushed writes. Load more keys to compare disk usage.")

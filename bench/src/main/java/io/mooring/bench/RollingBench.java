@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 final class RollingBench extends RoundsWorkload {
   private static final String CALLS = "put=3,compare-and-put=1,get=4,renew-each=2";
   private static final int PAUSE_SECONDS = 4;
-  private static final int LONGEST_SECONDS = 600;
+  private static final int MAX_SECONDS = 600;
 
   @Option(
       names = "--warm-up",
@@ -38,10 +38,10 @@ final class RollingBench extends RoundsWorkload {
   private final Metric duration = Metric.time("All restarts", "including the pauses");
   private final Metric timeline = Metric.rate("Requests", "successful");
 
-  RollingBench(Setup setup) {
+  RollingBench(WorkloadContext setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(store, clients, members, compaction, turns);
-    usualMembers = 3;
+    defaultMembers = 3;
   }
 
   @Override
@@ -50,14 +50,14 @@ final class RollingBench extends RoundsWorkload {
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
-    Subject.awaitRest(all);
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
+    ConnectedTarget.awaitIdle(all);
     Mix mix = Mix.parse(CALLS, subject.space);
     Timeline full = new Timeline(progress);
-    warnings.addAll(subject.failures(subject.run(mix, 0, fullSeconds, full)));
+    warnings.addAll(subject.failureWarnings(subject.run(mix, 0, fullSeconds, full)));
     double rate = Math.max(1, full.rate(fullSeconds / 2.0, fullSeconds) / 2);
 
-    Timeline answers = new Timeline(progress);
+    Timeline responses = new Timeline(progress);
     long startNs = System.nanoTime();
     FutureTask<Long> restarts = new FutureTask<>(() -> restartAll(subject));
     new Thread(restarts, "restarts").start();
@@ -65,14 +65,14 @@ final class RollingBench extends RoundsWorkload {
         subject.run(
             mix,
             rate,
-            LONGEST_SECONDS,
-            (elapsed, count) -> answers.mayStop(elapsed, count) || restarts.isDone());
+            MAX_SECONDS,
+            (elapsed, count) -> responses.mayStop(elapsed, count) || restarts.isDone());
     double seconds = (Waits.await(restarts, 1) - startNs) / 1e9;
-    subject.compactionWarnings(); // discard: compaction fails on a stopped member
+    subject.takeCompactionWarnings(); // discard: compaction fails on a stopped member
 
     String target = subject.name();
     List<Double> rates =
-        IntStream.range(0, (int) seconds).mapToObj(i -> answers.rate(i, i + 1)).toList();
+        IntStream.range(0, (int) seconds).mapToObj(i -> responses.rate(i, i + 1)).toList();
     slowest.add(target, Collections.min(rates));
     offered.add(target, rate);
     failed.add(target, phase.failures().values().stream().mapToDouble(count -> count).sum());
@@ -83,10 +83,10 @@ final class RollingBench extends RoundsWorkload {
   }
 
   /** Restarts each member in turn, and returns the {@link System#nanoTime} at which it finished. */
-  private long restartAll(Subject subject) throws IOException {
+  private long restartAll(ConnectedTarget subject) throws IOException {
     for (int member = 0; member < members.count(); member++) {
-      new RoutineWork(subject).restart(member);
-      subject.load().spread();
+      new MaintenanceOperations(subject).restart(member);
+      subject.load().rebalance();
       Waits.pause(1_000L * PAUSE_SECONDS);
     }
     return System.nanoTime();

@@ -10,19 +10,19 @@ abstract class RoundsWorkload extends Workload {
   /** The name of a round in progress messages; null to use the workload's name. */
   @Nullable String roundName;
 
-  RoundsWorkload(Setup setup, Scope scope) {
+  RoundsWorkload(WorkloadContext setup, Scope scope) {
     super(setup, scope);
   }
 
   @Override
-  void measure(List<Subject> subjects) throws IOException {
-    subjects.forEach(Subject::compactionWarnings); // discard warm-up warnings
-    turns.take(
+  void measure(List<ConnectedTarget> subjects) throws IOException {
+    subjects.forEach(ConnectedTarget::takeCompactionWarnings); // discard warm-up warnings
+    turns.runAll(
         roundName == null ? name() : roundName,
         subjects,
         subject -> {
           turn(subject, subjects);
-          warnings.addAll(subject.compactionWarnings());
+          warnings.addAll(subject.takeCompactionWarnings());
         });
   }
 }

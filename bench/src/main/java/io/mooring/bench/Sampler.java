@@ -2,7 +2,7 @@ package io.mooring.bench;
 
 import static io.mooring.bench.RegistryScenario.await;
 
-import io.mooring.bench.load.Traffic.Request;
+import io.mooring.bench.load.OpenLoopTraffic.Request;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.UsageMeter;
@@ -76,7 +76,7 @@ final class Sampler {
 
     /** Returns the anonymous RSS of all members at the end, in bytes. */
     double memory() {
-      return steps.get(steps.size() - 1).members.privateKib() * 1_024;
+      return steps.get(steps.size() - 1).members.anonymousKib() * 1_024;
     }
 
     double latency(Request request, int percentile) {
@@ -96,7 +96,7 @@ final class Sampler {
   }
 
   private final RegistryScenario scenario;
-  private final Progress progress;
+  private final ProgressDisplay progress;
   private final List<Long> self = List.of(ProcessHandle.current().pid());
   private final UsageMeter generator = new UsageMeter(self);
   private final UsageMeter members;
@@ -104,7 +104,7 @@ final class Sampler {
   private long endNs;
 
   /** Starts timing the first step. */
-  Sampler(RegistryScenario scenario, Progress progress) {
+  Sampler(RegistryScenario scenario, ProgressDisplay progress) {
     this.scenario = scenario;
     this.progress = progress;
     members = new UsageMeter(scenario.cluster.target.processes());
@@ -113,9 +113,9 @@ final class Sampler {
   }
 
   /** Measures {@code count} steps of equal length, and records the CPU use of other processes. */
-  Period run(int count, int stepSeconds, Faults faults, Cost cost) throws IOException {
+  Period run(int count, int stepSeconds, Faults faults, ResourceMeter cost) throws IOException {
     List<Step> steps = new ArrayList<>();
-    cost.watchMachine(
+    cost.runAndMeasureInterference(
         scenario.cluster,
         List.of(scenario.cluster),
         () -> {
@@ -141,7 +141,7 @@ final class Sampler {
     Step step = new Step(members.read(pids), generator.read(self), renewals, requests, events);
     Period period = new Period(List.of(step));
     double percent = period.cpu();
-    progress.now(Double.isNaN(percent) ? "" : Unit.PERCENT.format(percent) + " of a core");
+    progress.showStatus(Double.isNaN(percent) ? "" : Unit.PERCENT.format(percent) + " of a core");
     return period;
   }
 }

@@ -1,11 +1,11 @@
 package io.mooring.bench;
 
+import io.mooring.bench.report.Criterion;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Need;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.support.Waits;
-import io.mooring.bench.target.DiskUse;
+import io.mooring.bench.target.DiskUsage;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
 import java.io.IOException;
@@ -28,7 +28,7 @@ final class SizeBench extends Workload {
       Metric.bytes("Resident memory", "including cached pages of the database files");
   private final Metric own =
       Metric.bytes("Memory of its own", "resident memory, excluding file-backed pages")
-          .answering(Need.MEMORY);
+          .forCriterion(Criterion.MEMORY);
   private final Metric disk = Metric.bytes("Disk", "all files, including the Raft log");
   private final Metric perKey =
       Metric.bytes("Disk for a key", "all files, divided by the number of keys");
@@ -36,13 +36,13 @@ final class SizeBench extends Workload {
       Metric.bytes(
               "Engine's files",
               "excluding the Raft log; at least 3× the data for the memory engine")
-          .answering(Need.DISK);
+          .forCriterion(Criterion.DISK);
   private final Metric log = Metric.bytes("Log", "truncated periodically").unranked();
 
-  SizeBench(Setup setup) {
+  SizeBench(WorkloadContext setup) {
     super(setup, Scope.STARTED_SERVERS);
     uses(store, clients, members);
-    suitsQuick = true;
+    supportsQuick = true;
     unusedOptions.add("--distribution");
   }
 
@@ -52,21 +52,21 @@ final class SizeBench extends Workload {
   }
 
   @Override
-  void measure(List<Subject> subjects) throws IOException {
+  void measure(List<ConnectedTarget> subjects) throws IOException {
     progress.step("waiting for background writes to finish");
     Waits.pause(SETTLE_MS);
     super.measure(subjects);
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     subject.checkAlive();
     if (subject.target instanceof LocalServers servers) {
       String name = servers.name();
       ProcessUsage usage = servers.usage();
-      DiskUse files = servers.diskUse(store.totalBytes());
+      DiskUsage files = servers.diskUse(store.totalBytes());
       resident.add(name, usage.residentKib() * 1_024.0);
-      own.add(name, usage.privateKib() * 1_024.0);
+      own.add(name, usage.anonymousKib() * 1_024.0);
       disk.add(name, files.totalBytes());
       perKey.add(name, files.totalBytes() / store.data().count());
       engine.add(name, files.engineBytes());

@@ -30,23 +30,23 @@ final class SizingBench extends RegistryPreset {
       description = "Duration of the warm-up, and of the measurement [30s]")
   private double seconds = 30;
 
-  SizingBench(Setup setup) {
+  SizingBench(WorkloadContext setup) {
     super(setup, Scope.OWN_MEMBERS, 10_000);
     uses(turns);
     loadsKeys = true;
-    turns.prefer(1);
+    turns.setDefault(1);
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
-    all.forEach(one -> one.servers().dismiss());
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
+    all.forEach(one -> one.servers().killAndForget());
     String target = subject.name();
     List<String> engines = Collections.nCopies(MEMBERS, target.replaceFirst(":.*", ""));
     try (RegistryScenario scenario =
         RegistryScenario.production(this, subject, engines, List.of())) {
       LocalServers servers = scenario.cluster.servers();
       List<Long> pids = servers.processes();
-      Subject.awaitRest(List.of(scenario.cluster));
+      ConnectedTarget.awaitIdle(List.of(scenario.cluster));
       ToDoubleFunction<String> atRest = scenario.metrics(0);
       double listed = atRest.applyAsDouble("mooring_catalogue_instances");
       if (listed < instances) {
@@ -70,7 +70,7 @@ final class SizingBench extends RegistryPreset {
           .add(target, scenario.peakRate(seconds));
       scenario.verify(target);
       scenario.cluster.checkAlive();
-      OfMember memory = member -> 1_024 * ProcessUsage.of(List.of(pids.get(member))).privateKib();
+      OfMember memory = member -> 1_024 * ProcessUsage.of(List.of(pids.get(member))).anonymousKib();
       addBytes("Memory", "after the workload", target, memory);
       addBytes("Disk, after the load", "including the Raft log", target, servers::diskBytes);
       String counted = "keys, values and history; for the memory engine, the heap they use";

@@ -4,7 +4,7 @@ import static io.mooring.bench.RegistryScenario.EACH_ENGINE;
 import static io.mooring.bench.RegistryScenario.await;
 import static io.mooring.bench.RegistryScenario.microsSince;
 
-import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Unit;
@@ -30,10 +30,10 @@ final class SoakBench extends RegistryPreset {
 
   private static final String TARGET = "cluster";
   private static final int MEMBERS = 3;
-  private static final int MOST_BACKUPS = 12;
+  private static final int MAX_BACKUPS = 12;
   private static final int SECONDS_PER_BACKUP = 300;
-  private static final int MOST_SAMPLES = 720;
-  private static final int MOST_BEST_RATE_SECONDS = 20;
+  private static final int MAX_SAMPLES = 720;
+  private static final int MAX_PEAK_RATE_SECONDS = 20;
 
   @Option(names = "--rate", description = "Instances replaced per second [500]")
   private int rate = 500;
@@ -50,7 +50,7 @@ final class SoakBench extends RegistryPreset {
       description = "Storage engine of each of the three members [lmdb,rocksdb,memory]")
   private String memberEngines = String.join(",", EACH_ENGINE);
 
-  private final Metric refused =
+  private final Metric rejected =
       metrics.of(Metric.count("Refused calls", "because of the quota or overload; must be 0"));
   private final Metric expired =
       metrics.of(Metric.count("Vanished instances", "expired despite renewals; must be 0"));
@@ -61,10 +61,10 @@ final class SoakBench extends RegistryPreset {
     void run() throws IOException;
   }
 
-  SoakBench(Setup setup) {
+  SoakBench(WorkloadContext setup) {
     super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE, 10_000);
     loadsKeys = true;
-    turns.prefer(1);
+    turns.setDefault(1);
   }
 
   @Override
@@ -96,36 +96,36 @@ final class SoakBench extends RegistryPreset {
     return Math.max(quotaBytes, shape().smallQuotaBytes());
   }
 
-  private int bestRateSeconds() {
-    return Math.max(1, Math.min(MOST_BEST_RATE_SECONDS, seconds / 3));
+  private int peakRateSeconds() {
+    return Math.max(1, Math.min(MAX_PEAK_RATE_SECONDS, seconds / 3));
   }
 
   private int backups() {
-    return Math.max(MEMBERS, Math.min(MOST_BACKUPS, seconds / SECONDS_PER_BACKUP));
+    return Math.max(MEMBERS, Math.min(MAX_BACKUPS, seconds / SECONDS_PER_BACKUP));
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     // Disable size-based compaction. At the fill's write rate, its margin would keep half of the
     // quota free.
     List<String> flags =
         List.of("--quota-backend-bytes=" + quota(), "--auto-compaction-by-space=false");
     try (RegistryScenario scenario = RegistryScenario.production(this, subject, engines(), flags)) {
-      RoutineWork work = new RoutineWork(scenario.cluster);
-      FullHistory history = new FullHistory(scenario, progress);
+      MaintenanceOperations work = new MaintenanceOperations(scenario.cluster);
+      HistoryFiller history = new HistoryFiller(scenario, progress);
       Metric newRate = metrics.of(Metric.rate("Best rate, new store", "instances replaced"));
-      history.bestRates(bestRateSeconds()).forEach(it -> newRate.add(TARGET, it));
+      history.peakRates(peakRateSeconds()).forEach(it -> newRate.add(TARGET, it));
       String compacting = "including the time to compact the same amount of history";
       Metric fullRate = metrics.of(Metric.rate("Best rate, full history", compacting));
       history.fill();
       // Send every watcher an event, or it would resume from a revision before the fill.
       scenario.clients.deploy(shape().services());
       scenario.verify(TARGET);
-      List<Double> dropUs = history.timeDrop();
+      List<Double> dropUs = history.timeCompaction();
       for (int member = 0; member < MEMBERS; member++) {
         addTime(nameOf(member) + ": dropping a MiB", dropUs.get(member));
       }
-      history.bestRates(bestRateSeconds()).forEach(it -> fullRate.add(TARGET, it));
+      history.peakRates(peakRateSeconds()).forEach(it -> fullRate.add(TARGET, it));
       for (int i = 0; i < MEMBERS; i++) {
         int member = i;
         time(
@@ -134,10 +134,10 @@ final class SoakBench extends RegistryPreset {
                 work.killAndStart(
                     member, "--auto-compaction-by-space=true", "--initial-cluster-state=join"));
       }
-      scenario.listAs(TARGET);
+      scenario.addToReportAs(TARGET);
       serve(scenario, work, history);
-      Registry.Outcome outcome = scenario.verify(TARGET);
-      refused.add(TARGET, (double) outcome.rejected());
+      RegistryClients.Outcome outcome = scenario.verify(TARGET);
+      rejected.add(TARGET, (double) outcome.rejected());
       expired.add(TARGET, (double) outcome.expired());
       missed.add(TARGET, (double) outcome.missed());
       double bytes = (double) history.filledBytes() + outcome.replaced() * shape().valueBytes();
@@ -148,19 +148,19 @@ final class SoakBench extends RegistryPreset {
     }
   }
 
-  private void serve(RegistryScenario scenario, RoutineWork work, FullHistory history)
+  private void serve(RegistryScenario scenario, MaintenanceOperations work, HistoryFiller history)
       throws IOException {
     long beganNs = System.nanoTime();
     long before = await(scenario.clients.outcome(0)).replaced();
     AtomicBoolean ended = new AtomicBoolean();
     CompletableFuture<Void> load = scenario.clients.redeploy(rate, ended::get);
     try {
-      stayUp(work);
+      runSteadyPhase(work);
       String age = "age of the oldest revision before the maintenance phase";
       metrics
           .of(new Metric("History", age, Unit.MICROSECONDS, true))
           .add(TARGET, 1e6 * scenario.metrics(0).applyAsDouble("mooring_history_reach_seconds"));
-      operate(work, history);
+      runMaintenancePhase(work, history);
     } finally {
       ended.set(true);
     }
@@ -178,9 +178,10 @@ final class SoakBench extends RegistryPreset {
    * Runs the phase without restarts. This thread alternates between sampling and backups while the
    * clients keep running.
    */
-  private void stayUp(RoutineWork work) throws IOException {
-    Footprints footprints = new Footprints(this, TARGET, work.cluster().servers(), this::nameOf);
-    stepSeconds = Math.max(1, seconds / MOST_SAMPLES);
+  private void runSteadyPhase(MaintenanceOperations work) throws IOException {
+    ResourcePeaks footprints =
+        new ResourcePeaks(this, TARGET, work.cluster().servers(), this::nameOf);
+    stepSeconds = Math.max(1, seconds / MAX_SAMPLES);
     long beganNs = System.nanoTime();
     int samples = 0;
     int saved = 0;
@@ -192,7 +193,7 @@ final class SoakBench extends RegistryPreset {
       int third = Math.min(2, (int) (3 * part));
       int due = (int) (part * seconds / stepSeconds) + 1;
       if (samples < due) {
-        progress.now(Text.format("%.0f %%", 100 * part));
+        progress.showStatus(Text.format("%.0f %%", 100 * part));
         footprints.sample(third, due - samples);
         samples = due;
       }
@@ -206,7 +207,7 @@ final class SoakBench extends RegistryPreset {
     failedBackups.add(TARGET, failures);
   }
 
-  private boolean saveBackup(RoutineWork work, int member) {
+  private boolean saveBackup(MaintenanceOperations work, int member) {
     try {
       time(nameOf(member) + ": backup", () -> work.saveBackup(member));
       return true;
@@ -219,7 +220,8 @@ final class SoakBench extends RegistryPreset {
   /**
    * Runs the maintenance phase. The first member keeps its aged files until the defragmentation.
    */
-  private void operate(RoutineWork work, FullHistory history) throws IOException {
+  private void runMaintenancePhase(MaintenanceOperations work, HistoryFiller history)
+      throws IOException {
     time(
         "Rolling restart",
         () -> {
@@ -231,13 +233,13 @@ final class SoakBench extends RegistryPreset {
     String other = engines().get(1).equals("lmdb") ? "rocksdb" : "lmdb";
     time(nameOf(1) + ": change to " + other, () -> work.restart(1, "--storage-engine=" + other));
 
-    history.leaveFreePages();
+    history.compactForDefragmentation();
     time(
         "Defragmentation", () -> addTime("Slowest put in a defragmentation", work.defragmentAll()));
   }
 
   private void time(String title, Work work) throws IOException {
-    progress.now(title);
+    progress.showStatus(title);
     long beganNs = System.nanoTime();
     work.run();
     addTime(title, microsSince(beganNs));

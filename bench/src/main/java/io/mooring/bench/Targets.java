@@ -2,15 +2,15 @@ package io.mooring.bench;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.os.OperatingSystem;
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.load.Load;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.options.EngineChoice;
-import io.mooring.bench.options.Program;
+import io.mooring.bench.options.HostApplication;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Unit;
+import io.mooring.bench.target.ExternalServer;
 import io.mooring.bench.target.LocalServers;
-import io.mooring.bench.target.RunningServer;
 import io.mooring.bench.target.Target;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,7 +39,7 @@ final class Targets implements AutoCloseable {
   private static final long ETCD_QUOTA_BYTES = 64L << 30;
 
   /** The default {@code --max-request-bytes}, followed by an allowance for a request's overhead. */
-  private static final int USUAL_REQUEST_BYTES = 1_572_864;
+  private static final int DEFAULT_MAX_REQUEST_BYTES = 1_572_864;
 
   private static final int REQUEST_OVERHEAD_BYTES = 64 << 10;
 
@@ -55,21 +55,21 @@ final class Targets implements AutoCloseable {
   }
 
   private final Plan plan;
-  private final Setup setup;
-  private final Program program;
-  private final Connector connector;
-  private final Interruption interruption;
+  private final WorkloadContext setup;
+  private final HostApplication program;
+  private final GrpcConnector connector;
+  private final InterruptHandler interruption;
   private final Results results;
   private final Path dataDirectory;
-  private final List<Subject> subjects = new ArrayList<>();
+  private final List<ConnectedTarget> subjects = new ArrayList<>();
   private int startedCount;
 
   Targets(
       Plan plan,
-      Setup setup,
-      Program program,
-      Connector connector,
-      Interruption interruption,
+      WorkloadContext setup,
+      HostApplication program,
+      GrpcConnector connector,
+      InterruptHandler interruption,
       Results results) {
     this.plan = plan;
     this.setup = setup;
@@ -85,7 +85,7 @@ final class Targets implements AutoCloseable {
   }
 
   /** Returns the targets that have started. */
-  List<Subject> subjects() {
+  List<ConnectedTarget> subjects() {
     return subjects;
   }
 
@@ -101,7 +101,8 @@ final class Targets implements AutoCloseable {
       try {
         prepare(starter.getValue().start(), first);
       } catch (IOException e) {
-        failures.add(lose(starter.getKey(), String.valueOf(e.getMessage()), e).getMessage());
+        failures.add(
+            reportFailure(starter.getKey(), String.valueOf(e.getMessage()), e).getMessage());
       }
     }
     if (subjects.isEmpty()) {
@@ -149,7 +150,7 @@ final class Targets implements AutoCloseable {
     // Remove any leftovers from a killed benchmark that had the same PID.
     LocalServers.deleteAll(directory);
     LocalServers servers = new LocalServers(name, withRequestLimit(command), directory);
-    interruption.add(
+    interruption.addCleanup(
         () -> {
           servers.close();
           return name + ": stopped and deleted its data";
@@ -157,7 +158,7 @@ final class Targets implements AutoCloseable {
     setup.progress().step(name + ": starting");
     try {
       if (plan.run.isProduction()) {
-        servers.secure(program::makeCertificates);
+        servers.enableTls(program::makeCertificates);
       }
       servers.delayPeers(plan.run.peerDelayNs());
       servers.start(setup.cluster().members().count());
@@ -175,34 +176,34 @@ final class Targets implements AutoCloseable {
   private List<String> withRequestLimit(List<String> command) {
     List<String> whole = new ArrayList<>(command);
     int requestBytes = setup.store().data().largestBytes() + REQUEST_OVERHEAD_BYTES;
-    if (requestBytes > USUAL_REQUEST_BYTES) {
+    if (requestBytes > DEFAULT_MAX_REQUEST_BYTES) {
       whole.add("--max-request-bytes=" + requestBytes);
     }
     return whole;
   }
 
   private Target runningServer() {
-    RunningServer server = new RunningServer(SERVER, plan.run.endpoints());
-    interruption.add(
+    ExternalServer server = new ExternalServer(SERVER, plan.run.endpoints());
+    interruption.addCleanup(
         () -> {
           // Stop the clients first, so that they don't write after the keys are deleted.
           connector.close();
           Endpoint first = server.endpoints().get(0);
-          try (Connector own = new Connector(1, plan.credentials)) {
+          try (GrpcConnector own = new GrpcConnector(1, plan.credentials)) {
             own.logIn(first);
-            Load.clean(own, first, setup.space());
+            ClientPool.clean(own, first, setup.space());
             return first + ": deleted the benchmark's keys";
           } catch (IOException e) {
-            return keysLeft(first, e);
+            return cleanupFailureMessage(first, e);
           }
         });
     return server;
   }
 
   private void prepare(Target target, Workload first) throws IOException {
-    Subject subject;
+    ConnectedTarget subject;
     try {
-      subject = new Subject(target, connector, setup);
+      subject = new ConnectedTarget(target, connector, setup);
     } catch (IOException e) {
       target.close();
       throw e;
@@ -211,17 +212,17 @@ final class Targets implements AutoCloseable {
       if (!first.loadsKeys) {
         subject.fill();
       }
-      Subject.awaitRest(subjects);
+      ConnectedTarget.awaitIdle(subjects);
       first.warmUp(subject);
     } catch (IOException e) {
       String cause = explain(subject, e);
       close(subject);
       throw new IOException(cause, e);
     }
-    subject.diagnosis = cause -> lose(target.name(), explain(subject, cause), cause);
+    subject.failureHandler = cause -> reportFailure(target.name(), explain(subject, cause), cause);
     subjects.add(subject);
-    results.started(
-        new Report.TargetFacts(
+    results.recordTarget(
+        new Report.TargetInfo(
             target.name(),
             isEngine(target.name()) ? "Mooring " + program.version() : "version " + subject.version,
             target.command()));
@@ -231,28 +232,28 @@ final class Targets implements AutoCloseable {
    * Records a target's failure. If there are other targets, it is also printed immediately and in
    * full, because the report may have to redact parts of it.
    */
-  private IOException lose(String target, String reason, IOException cause) {
-    results.lost(target, reason);
+  private IOException reportFailure(String target, String reason, IOException cause) {
+    results.recordFailure(target, reason);
     String message = target + " failed: " + reason;
     if (plan.targetCount() > 1) {
-      setup.progress().tell("! " + message);
+      setup.progress().printLine("! " + message);
     }
     return new IOException(message, cause);
   }
 
   /** Explains why a target failed. Must be called before its files and log are deleted. */
-  private String explain(Subject subject, IOException failure) {
+  private String explain(ConnectedTarget subject, IOException failure) {
     String message = String.valueOf(failure.getMessage());
     if (!(subject.target instanceof LocalServers servers)) {
       return message;
     }
-    String evidence = message + "\n" + servers.failure();
-    boolean refused = evidence.contains(EtcdError.NO_SPACE.text());
+    String evidence = message + "\n" + servers.exitLog();
+    boolean rejected = evidence.contains(EtcdError.NO_SPACE.text());
     if (evidence.contains("No space left on device")
-        || (refused && freeBytes() < DISK_RESERVE_BYTES + storeBytes())) {
+        || (rejected && freeBytes() < DISK_RESERVE_BYTES + storeBytes())) {
       return tooLargeForDisk();
     }
-    if (refused || evidence.contains("OutOfMemoryError")) {
+    if (rejected || evidence.contains("OutOfMemoryError")) {
       return ("%s: %s. For the memory engine, increase the heap (for example,"
               + " MOORING_JAVA_OPTS=-Xmx8g); for lmdb, increase its map-bytes option.")
           .formatted(TOO_LARGE, describeStore());
@@ -283,17 +284,17 @@ final class Targets implements AutoCloseable {
     }
   }
 
-  private static String keysLeft(Endpoint server, IOException cause) {
+  private static String cleanupFailureMessage(Endpoint server, IOException cause) {
     return server + ": could not delete the benchmark's keys: " + cause.getMessage();
   }
 
-  private void close(Subject subject) {
+  private void close(ConnectedTarget subject) {
     try (subject) {
-      if (subject.target instanceof RunningServer) {
-        Load.clean(connector, subject.endpoint(), subject.space);
+      if (subject.target instanceof ExternalServer) {
+        ClientPool.clean(connector, subject.endpoint(), subject.space);
       }
     } catch (IOException e) {
-      results.warnings.add(keysLeft(subject.endpoint(), e));
+      results.warnings.add(cleanupFailureMessage(subject.endpoint(), e));
     }
   }
 

@@ -1,6 +1,6 @@
 package io.mooring.bench;
 
-import io.mooring.bench.load.Load;
+import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.report.Unit;
 import java.util.List;
 import java.util.Map;
@@ -11,18 +11,19 @@ import java.util.stream.IntStream;
  * Records a phase's cumulative count of successful operations over time, so that the rate can be
  * computed for any interval.
  */
-final class Timeline implements Load.Progress {
+final class Timeline implements ClientPool.PhaseListener {
   private final TreeMap<Double, Long> counts = new TreeMap<>(Map.of(0.0, 0L));
-  private final Progress progress;
+  private final ProgressDisplay progress;
 
-  Timeline(Progress progress) {
+  Timeline(ProgressDisplay progress) {
     this.progress = progress;
   }
 
   @Override
   public boolean mayStop(double elapsedSeconds, long succeeded) {
     counts.put(elapsedSeconds, succeeded);
-    progress.now(Unit.PER_SECOND.format(rate(Math.max(0, elapsedSeconds - 1), elapsedSeconds)));
+    progress.showStatus(
+        Unit.PER_SECOND.format(rate(Math.max(0, elapsedSeconds - 1), elapsedSeconds)));
     return false;
   }
 
@@ -34,9 +35,9 @@ final class Timeline implements Load.Progress {
     return end <= from ? 0 : (countAt(end) - countAt(from)) / (end - from);
   }
 
-  /** Returns the rate in each {@link WarmUp#STEP_MS} step of the first {@code seconds}. */
+  /** Returns the rate in each {@link TargetWarmUp#STEP_MS} step of the first {@code seconds}. */
   List<Double> curve(int seconds) {
-    double step = WarmUp.STEP_MS / 1_000.0;
+    double step = TargetWarmUp.STEP_MS / 1_000.0;
     return IntStream.range(0, (int) (seconds / step))
         .mapToObj(i -> rate(i * step, (i + 1) * step))
         .toList();

@@ -1,24 +1,24 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Connector;
-import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.load.DialectWrites;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.client.GrpcConnector.Credentials;
+import io.mooring.bench.load.ClientPool;
+import io.mooring.bench.load.CompatibilityApiLoad;
 import io.mooring.bench.load.FanOut;
 import io.mooring.bench.load.KeySpace;
-import io.mooring.bench.load.Load;
 import io.mooring.bench.load.LoadOrder;
 import io.mooring.bench.load.Mix;
-import io.mooring.bench.load.OtherRegistry;
-import io.mooring.bench.load.Programs;
+import io.mooring.bench.load.OpenLoopTraffic;
 import io.mooring.bench.load.Recorder;
-import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryClients;
+import io.mooring.bench.load.RegistryProtocol;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RegistryShape.Style;
 import io.mooring.bench.load.RetryStorm;
-import io.mooring.bench.load.Traffic;
+import io.mooring.bench.load.TransientClients;
 import io.mooring.bench.support.Waits;
-import io.mooring.bench.target.Production;
+import io.mooring.bench.target.ProductionSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * benchmark.
  *
  * <ul>
- *   <li>{@link #touch} loads the classes that the main requests use, for the class archive.
+ *   <li>{@link #loadClasses} loads the classes that the main requests use, for the class archive.
  *   <li>{@link #main} shows the JVM which methods are hot, once after each build.
  *   <li>{@link #warmUp} makes a trained JVM compile those methods when a member starts.
  * </ul>
@@ -42,7 +42,7 @@ public final class TrainingLoad {
   private static final int VALUE_BYTES = 256;
 
   private static final int WARM_UP_CLIENTS = 50;
-  private static final int STARTUPS_AT_ONCE = 16;
+  private static final int CONCURRENT_STARTUPS = 16;
   private static final String WARM_UP_MIX =
       "put=6,compare-and-put=2,get=3,range-10=1,lease=1,renew-each=1";
 
@@ -60,7 +60,7 @@ public final class TrainingLoad {
   private static final double[] OVERLOAD_RATES = {2_000, 30_000, 30_000, 0, 0};
 
   /** Fraction of the training time spent delivering events to watchers. */
-  private static final double WATCHING = 0.15;
+  private static final double WATCH_FRACTION = 0.15;
 
   // Per member and per second of training.
   private static final int EUREKA_INSTANCES = 450;
@@ -71,7 +71,7 @@ public final class TrainingLoad {
    * Training runs at the lowest CPU priority, so a request may time out and fail a compatibility
    * API's writes.
    */
-  private static final int DIALECT_ATTEMPTS = 3;
+  private static final int COMPATIBILITY_API_ATTEMPTS = 3;
 
   private TrainingLoad() {}
 
@@ -84,13 +84,13 @@ public final class TrainingLoad {
   public record Limits(int requests, int startups, int seconds, BooleanSupplier hasTime) {}
 
   /** Sends a few lease grants, transactions, puts and gets. */
-  public static void touch(String url) throws IOException {
+  public static void loadClasses(String url) throws IOException {
     KeySpace keys = KeySpace.of(10, VALUE_BYTES, 1);
-    try (Connector connector = new Connector(1, Credentials.NONE);
-        Load load = Load.connect(connector, endpoints(url), keys, 1, 1)) {
+    try (GrpcConnector connector = new GrpcConnector(1, Credentials.NONE);
+        ClientPool load = ClientPool.connect(connector, endpoints(url), keys, 1, 1)) {
       load.prepare(1);
       for (String operation : List.of("put", "get")) {
-        load.run(Mix.parse(operation, keys), 10, 0.1, Load.Progress.NONE);
+        load.run(Mix.parse(operation, keys), 10, 0.1, ClientPool.PhaseListener.NONE);
       }
     }
   }
@@ -106,26 +106,28 @@ public final class TrainingLoad {
       String url, @Nullable Path certificates, boolean onlyJdkTls, Limits limits)
       throws IOException {
     List<Endpoint> member = endpoints(url);
-    Production security = certificates == null ? null : new Production(certificates);
-    try (Connector user = new Connector(1, security == null ? Credentials.NONE : security.user())) {
+    ProductionSettings security =
+        certificates == null ? null : new ProductionSettings(certificates);
+    try (GrpcConnector user =
+        new GrpcConnector(1, security == null ? Credentials.NONE : security.user())) {
       if (security == null) {
         return sendRequests(user, member, limits);
       }
-      Production.logIn(member.get(0), user.with(security.root()), user);
-      Connector crowd = onlyJdkTls ? user : security.forCrowd(user);
+      ProductionSettings.logIn(member.get(0), user.with(security.root()), user);
+      GrpcConnector crowd = onlyJdkTls ? user : security.forManyClients(user);
       IntPredicate more =
           Waits.during(limits.seconds)
               .and(number -> number < limits.startups && limits.hasTime.getAsBoolean());
       // The deploy uses the JDK's TLS provider, which members also use for peer connections.
-      try (Programs clients =
-              new Programs(crowd, member, RegistryShape.fleet(200), STARTUPS_AT_ONCE);
-          Registry deploy = new Registry(user, member, RegistryShape.fleet(20))) {
+      try (TransientClients clients =
+              new TransientClients(crowd, member, RegistryShape.fleet(200), CONCURRENT_STARTUPS);
+          RegistryClients deploy = new RegistryClients(user, member, RegistryShape.fleet(20))) {
         CompletableFuture<Integer> started = clients.start(more);
         CompletableFuture<Integer> replaced =
             deploy
                 .watch()
                 .thenCompose(watching -> deploy.register())
-                .thenCompose(registered -> deploy.replaceAtOnce(more));
+                .thenCompose(registered -> deploy.replaceAtFullSpeed(more));
         String summary = sendRequests(crowd, member, limits);
         Waits.await(Waits.all(List.of(started, replaced)), limits.seconds);
         return "%s; ran %s client startups and %s replacements"
@@ -138,18 +140,19 @@ public final class TrainingLoad {
    * Sends requests in a closed loop, alongside normal traffic. Closing the registry stops that
    * traffic.
    */
-  private static String sendRequests(Connector connector, List<Endpoint> member, Limits limits)
+  private static String sendRequests(GrpcConnector connector, List<Endpoint> member, Limits limits)
       throws IOException {
     KeySpace keys = KeySpace.of(500, VALUE_BYTES, WARM_UP_CLIENTS);
-    try (Load load = Load.connect(connector, member, keys, WARM_UP_CLIENTS, 1);
-        Registry registry = new Registry(connector, member, RegistryShape.manyServices(40, 4, 4))) {
-      Traffic traffic = new Traffic(registry);
+    try (ClientPool load = ClientPool.connect(connector, member, keys, WARM_UP_CLIENTS, 1);
+        RegistryClients registry =
+            new RegistryClients(connector, member, RegistryShape.manyServices(40, 4, 4))) {
+      OpenLoopTraffic traffic = new OpenLoopTraffic(registry);
       var unused =
           registry
               .register()
               .thenRun(() -> traffic.start(/* perSecond= */ 1_000, /* mostInFlight= */ 8));
       load.prepare(1);
-      Load.Progress enough =
+      ClientPool.PhaseListener enough =
           (seconds, responses) -> responses >= limits.requests || !limits.hasTime.getAsBoolean();
       Recorder phase = load.run(Mix.parse(WARM_UP_MIX, keys), 0, limits.seconds, enough);
       return "received %s responses; failures: %s"
@@ -170,8 +173,8 @@ public final class TrainingLoad {
     int seconds = Integer.parseInt(arguments[0]);
     List<Endpoint> members = endpoints(arguments[1]);
     KeySpace keys = KeySpace.of(5_000, VALUE_BYTES, CLIENTS);
-    try (Connector connector = new Connector(1, Credentials.NONE);
-        Load load = Load.connect(connector, members, keys, CLIENTS, 1)) {
+    try (GrpcConnector connector = new GrpcConnector(1, Credentials.NONE);
+        ClientPool load = ClientPool.connect(connector, members, keys, CLIENTS, 1)) {
       runNormalTraffic(connector, members);
       runRegistry(connector, members, Style.GO);
       runRegistry(connector, members, Style.JAVA);
@@ -180,20 +183,29 @@ public final class TrainingLoad {
       // Exercise deadlines and rejections, or a member would recompile its code just when it is
       // overloaded.
       RetryStorm.run(
-          connector, members, Mix.parse("put", keys), OVERLOAD_RATES, false, Load.Progress.NONE);
+          connector,
+          members,
+          Mix.parse("put", keys),
+          OVERLOAD_RATES,
+          false,
+          ClientPool.PhaseListener.NONE);
       try (FanOut watchers = FanOut.open(connector, members, keys, WATCHERS, 1)) {
-        watchers.run(0, WATCHING * seconds, Load.Progress.NONE);
+        watchers.run(0, WATCH_FRACTION * seconds, ClientPool.PhaseListener.NONE);
       }
-      load.run(Mix.parse(TRAINING_MIX, keys), 0, (1 - WATCHING) * seconds, Load.Progress.NONE);
+      load.run(
+          Mix.parse(TRAINING_MIX, keys),
+          0,
+          (1 - WATCH_FRACTION) * seconds,
+          ClientPool.PhaseListener.NONE);
     }
     int first = 0;
     for (Endpoint member : endpoints(arguments[2])) {
-      runDialect(OtherRegistry.EUREKA, member, first, EUREKA_INSTANCES * seconds, 0);
+      runCompatibilityApi(RegistryProtocol.EUREKA, member, first, EUREKA_INSTANCES * seconds, 0);
       first += EUREKA_INSTANCES * seconds;
     }
     for (Endpoint member : endpoints(arguments[3])) {
       int puts = CONSUL_PUTS * seconds;
-      runDialect(OtherRegistry.CONSUL, member, first, CONSUL_INSTANCES * seconds, puts);
+      runCompatibilityApi(RegistryProtocol.CONSUL, member, first, CONSUL_INSTANCES * seconds, puts);
       first += CONSUL_INSTANCES * seconds;
     }
   }
@@ -216,10 +228,11 @@ public final class TrainingLoad {
   }
 
   /** Registers and renews consecutively numbered instances, then deregisters a tenth of them. */
-  private static void runDialect(
-      OtherRegistry protocol, Endpoint member, int first, int count, int puts) throws IOException {
+  private static void runCompatibilityApi(
+      RegistryProtocol protocol, Endpoint member, int first, int count, int puts)
+      throws IOException {
     for (int attempt = 1; ; attempt++) {
-      try (DialectWrites writes = new DialectWrites(member.port())) {
+      try (CompatibilityApiLoad writes = new CompatibilityApiLoad(member.port())) {
         writes.send(writes.registrations(protocol, first, count));
         writes.send(writes.heartbeats(protocol, first, count));
         writes.send(writes.deregistrations(protocol, first, count / 10));
@@ -228,7 +241,7 @@ public final class TrainingLoad {
         }
         return;
       } catch (IOException e) {
-        if (attempt == DIALECT_ATTEMPTS) {
+        if (attempt == COMPATIBILITY_API_ATTEMPTS) {
           throw e;
         }
       }
@@ -239,9 +252,10 @@ public final class TrainingLoad {
    * Loads new keys in bulk, which exercises the engines' code for filtering, counting and merging
    * keys. A small store never runs that code.
    */
-  private static void fill(Connector connector, List<Endpoint> members) throws IOException {
-    try (Load load =
-        Load.connect(connector, members, KeySpace.of(FILLED_KEYS, VALUE_BYTES, 0), CLIENTS, 1)) {
+  private static void fill(GrpcConnector connector, List<Endpoint> members) throws IOException {
+    try (ClientPool load =
+        ClientPool.connect(
+            connector, members, KeySpace.of(FILLED_KEYS, VALUE_BYTES, 0), CLIENTS, 1)) {
       load.putKeys(1, LoadOrder.SCATTERED);
     }
   }
@@ -250,13 +264,13 @@ public final class TrainingLoad {
    * Sends requests that arrive one at a time. They come first because the JVM profiles a method
    * only until it is hot, and single requests take different branches than batches do.
    */
-  private static void runNormalTraffic(Connector connector, List<Endpoint> members)
+  private static void runNormalTraffic(GrpcConnector connector, List<Endpoint> members)
       throws IOException {
     RegistryShape shape = RegistryShape.fleet(INSTANCES).unrenewed();
-    try (Registry registry = new Registry(connector, members, shape)) {
+    try (RegistryClients registry = new RegistryClients(connector, members, shape)) {
       registry.register().join();
       registry.watch().join();
-      Traffic traffic = new Traffic(registry);
+      OpenLoopTraffic traffic = new OpenLoopTraffic(registry);
       traffic.start(/* perSecond= */ 1_500, /* mostInFlight= */ 32);
       Waits.pause(NORMAL_MILLIS);
       traffic.stop(TTL_SECONDS).join();
@@ -264,10 +278,10 @@ public final class TrainingLoad {
   }
 
   /** Runs a registry in which leases are renewed by timers and abandoned leases expire. */
-  private static void runRegistry(Connector connector, List<Endpoint> members, Style style) {
+  private static void runRegistry(GrpcConnector connector, List<Endpoint> members, Style style) {
     RegistryShape shape =
         RegistryShape.quiet(INSTANCES, 4 * WATCHERS, WATCHERS, style).withTtl(TTL_SECONDS);
-    Registry registry = new Registry(connector, members, shape);
+    RegistryClients registry = new RegistryClients(connector, members, shape);
     registry.register().join();
     registry.watch().join();
     registry.reregister(CHANGES_PER_SECOND, TTL_SECONDS + 1).join();

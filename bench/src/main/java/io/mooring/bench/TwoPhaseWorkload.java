@@ -1,8 +1,8 @@
 package io.mooring.bench;
 
-import io.mooring.bench.report.Doubt;
+import io.mooring.bench.report.Criterion;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Need;
+import io.mooring.bench.report.ReliabilityIssue;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -15,19 +15,20 @@ import picocli.CommandLine.Option;
  *
  * <p>Turns are short, so that all targets in a round see the same noise, and so that there are
  * enough rounds to narrow the confidence intervals. Each target finishes its deferred work at the
- * end of its turn, and {@link Cost} charges it for that work.
+ * end of its turn, and {@link ResourceMeter} charges it for that work.
  */
 abstract class TwoPhaseWorkload extends RoundsWorkload {
 
   // Time budget per target for the warm-up rounds and measured rounds. A slow startup reduces it.
-  private static final int USUAL_SECONDS = 59;
-  private static final int LEAST_SECONDS = 48;
-  private static final int SECONDS_WITH_START = 97; // three targets finish within five minutes
+  private static final int DEFAULT_BUDGET_SECONDS = 59;
+  private static final int MIN_BUDGET_SECONDS = 48;
+  private static final int BUDGET_WITH_STARTUP_SECONDS =
+      97; // three targets finish within five minutes
 
   private static final int WARM_UP_SECONDS = 16;
   private static final int SETTLING_SECONDS = 2;
-  private static final int FEWEST_ROUNDS = 3;
-  private static final int MOST_REHEARSALS = 4;
+  private static final int MIN_ROUNDS = 3;
+  private static final int MAX_WARM_UP_ROUNDS = 4;
 
   @Option(
       names = "--seconds",
@@ -41,34 +42,34 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
   private @Nullable Integer rounds;
 
   /** Whether the warm-up rounds are over, so that rounds are recorded. */
-  boolean counting;
+  boolean recording;
 
   final Metric throughput;
-  final Cost cost;
+  final ResourceMeter cost;
 
   /**
    * Creates the workload.
    *
    * @param unit what the throughput counts, such as {@code request}
    */
-  TwoPhaseWorkload(Setup setup, Metric throughput, String unit) {
+  TwoPhaseWorkload(WorkloadContext setup, Metric throughput, String unit) {
     super(setup, Scope.ANY_SERVER);
-    this.throughput = throughput.answering(Need.SPEED);
-    this.cost = new Cost(unit, setup.run());
+    this.throughput = throughput.forCriterion(Criterion.SPEED);
+    this.cost = new ResourceMeter(unit, setup.run());
     uses(store, cluster, compaction, warmUp);
-    suitsQuick = true;
-    warmUp.prefer(WARM_UP_SECONDS);
-    warmUp.judgeAlsoBy(throughput, cost.compilerMsPerSecond);
+    supportsQuick = true;
+    warmUp.setDefault(WARM_UP_SECONDS);
+    warmUp.useRoundMetrics(throughput, cost.compilerMsPerSecond);
   }
 
   @Override
   void check() {
-    fitRounds(USUAL_SECONDS, 2.0 * seconds + SETTLING_SECONDS);
+    fitRounds(DEFAULT_BUDGET_SECONDS, 2.0 * seconds + SETTLING_SECONDS);
   }
 
   private void fitRounds(double leftSeconds, double turnSeconds) {
-    turns.prefer(
-        rounds != null ? rounds : Math.max(FEWEST_ROUNDS, (int) (leftSeconds / turnSeconds)));
+    turns.setDefault(
+        rounds != null ? rounds : Math.max(MIN_ROUNDS, (int) (leftSeconds / turnSeconds)));
   }
 
   @Override
@@ -82,37 +83,40 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
    * and the end of a turn.
    */
   @Override
-  final void measure(List<Subject> subjects) throws IOException {
-    Turns.once(subjects, Subject::compactAll); // don't charge the warm-up's history to a turn
-    Subject.awaitRest(subjects);
+  final void measure(List<ConnectedTarget> subjects) throws IOException {
+    Rounds.runOnce(
+        subjects, ConnectedTarget::compactAll); // don't charge the warm-up's history to a turn
+    ConnectedTarget.awaitIdle(subjects);
     double turnBudget = 4 * Math.max(1, seconds); // a shorter phase doesn't settle any faster
-    int rehearsals = Math.min(MOST_REHEARSALS, (int) (warmUp.mostSeconds() / turnBudget));
-    double leftSeconds = SECONDS_WITH_START - (double) progress.elapsedSeconds() / subjects.size();
-    leftSeconds = Math.max(LEAST_SECONDS, Math.min(USUAL_SECONDS, leftSeconds));
+    int warmUpRounds = Math.min(MAX_WARM_UP_ROUNDS, (int) (warmUp.mostSeconds() / turnBudget));
+    double leftSeconds =
+        BUDGET_WITH_STARTUP_SECONDS - (double) progress.elapsedSeconds() / subjects.size();
+    leftSeconds = Math.max(MIN_BUDGET_SECONDS, Math.min(DEFAULT_BUDGET_SECONDS, leftSeconds));
     boolean compiling = true;
-    for (int i = 0; i < rehearsals && compiling; i++) {
+    for (int i = 0; i < warmUpRounds && compiling; i++) {
       progress.step("warm-up round");
       long startNs = System.nanoTime();
-      Turns.once(subjects, subject -> turn(subject, subjects));
+      Rounds.runOnce(subjects, subject -> turn(subject, subjects));
       double turnSeconds = (System.nanoTime() - startNs) / 1e9 / subjects.size();
       compiling =
           subjects.stream()
-              .anyMatch(it -> warmUp.compiles(it.name(), WarmUp.IDLE_COMPILER_MS_PER_SECOND));
+              .anyMatch(
+                  it -> warmUp.isCompiling(it.name(), TargetWarmUp.IDLE_COMPILER_MS_PER_SECOND));
       leftSeconds -= turnSeconds;
       fitRounds(leftSeconds, turnSeconds);
-      warmUp.rehearsed();
+      warmUp.onWarmUpRound();
       report().clear();
       cost.clear();
     }
-    counting = true;
+    recording = true;
     super.measure(subjects);
   }
 
   @Override
-  final Map<Doubt, String> doubts() {
-    Map<Doubt, String> doubts = cost.doubts(turns.rounds());
-    if (warmUp.stillRising().stream().anyMatch(Targets::isEngine)) {
-      doubts.put(Doubt.WARMING_UP, warmUp.warnings().get(0));
+  final Map<ReliabilityIssue, String> doubts() {
+    Map<ReliabilityIssue, String> doubts = cost.doubts(turns.rounds());
+    if (warmUp.stillWarmingUp().stream().anyMatch(Targets::isEngine)) {
+      doubts.put(ReliabilityIssue.WARMING_UP, warmUp.warnings().get(0));
     }
     return doubts;
   }

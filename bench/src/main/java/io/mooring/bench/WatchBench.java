@@ -1,10 +1,10 @@
 package io.mooring.bench;
 
+import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.FanOut;
-import io.mooring.bench.load.Load;
+import io.mooring.bench.report.Criterion;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Need;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
@@ -36,30 +36,30 @@ final class WatchBench extends TwoPhaseWorkload {
   private final Metric last = Metric.time("Change to last watcher", "median");
   private final Metric slowest =
       Metric.time("Slowest 1 % of changes", "until the last watcher receives the event")
-          .answering(Need.LATENCY);
+          .forCriterion(Criterion.LATENCY);
   private final Latencies latencies =
       new Latencies("Event delivery to the last watcher at the fixed rate");
   private final Metric missed = Metric.count("Events that a watcher missed", "");
 
-  WatchBench(Setup setup) {
+  WatchBench(WorkloadContext setup) {
     super(setup, Metric.rate("Events delivered", "all watchers combined"), "event");
   }
 
   /** Opens watchers for a single turn, so that they don't affect other targets or workloads. */
-  private FanOut open(Subject subject) throws IOException {
+  private FanOut open(ConnectedTarget subject) throws IOException {
     return FanOut.open(
         subject.connector, subject.recipients(), subject.space, watchers, setup.run().threads());
   }
 
   @Override
-  void warmUp(Subject subject) throws IOException {
+  void warmUp(ConnectedTarget subject) throws IOException {
     try (FanOut fanOut = open(subject)) {
       warmUp.run(subject.target, trend -> run(subject, fanOut, 0, warmUp.mostSeconds(), trend));
     }
   }
 
   @Override
-  void turn(Subject subject, List<Subject> all) throws IOException {
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
     String target = subject.name();
     try (FanOut fanOut = open(subject)) {
       FanOut.Outcome paced = run(subject, fanOut, fixedRate());
@@ -68,8 +68,9 @@ final class WatchBench extends TwoPhaseWorkload {
       last.add(target, paced.last().getValueAtPercentile(50));
       slowest.add(target, paced.last().getValueAtPercentile(99));
       subject.compactAll();
-      Cost.FullLoad full = () -> run(subject, fanOut, 0).events();
-      throughput.add(target, cost.rate(subject, all, seconds, /* writes= */ true, full));
+      ResourceMeter.FullLoad full = () -> run(subject, fanOut, 0).events();
+      throughput.add(
+          target, cost.measureThroughput(subject, all, seconds, /* writes= */ true, full));
     }
   }
 
@@ -101,17 +102,22 @@ final class WatchBench extends TwoPhaseWorkload {
         cluster.describe());
   }
 
-  private FanOut.Outcome run(Subject subject, FanOut fanOut, double perSecond) throws IOException {
+  private FanOut.Outcome run(ConnectedTarget subject, FanOut fanOut, double perSecond)
+      throws IOException {
     FanOut.Outcome outcome = run(subject, fanOut, perSecond, seconds, new Timeline(progress));
     missed.add(subject.name(), outcome.missed());
     return outcome;
   }
 
   private FanOut.Outcome run(
-      Subject subject, FanOut fanOut, double perSecond, double length, Load.Progress watcher)
+      ConnectedTarget subject,
+      FanOut fanOut,
+      double perSecond,
+      double length,
+      ClientPool.PhaseListener listener)
       throws IOException {
     String target = subject.name();
-    FanOut.Outcome outcome = fanOut.run(perSecond, length, subject.compacting(length, watcher));
+    FanOut.Outcome outcome = fanOut.run(perSecond, length, subject.compacting(length, listener));
     if (outcome.missed() > 0) {
       warnings.add(
           Text.format(

@@ -1,17 +1,17 @@
 package io.mooring.bench;
 
 import io.mooring.bench.options.ClientOptions;
-import io.mooring.bench.options.ClusterOptions;
 import io.mooring.bench.options.CompactionOptions;
 import io.mooring.bench.options.MemberOptions;
 import io.mooring.bench.options.StoreOptions;
-import io.mooring.bench.report.Doubt;
+import io.mooring.bench.options.TopologyOptions;
 import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.ReliabilityIssue;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.LocalServers;
-import io.mooring.bench.target.Production;
+import io.mooring.bench.target.ProductionSettings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -49,29 +49,29 @@ abstract class Workload {
     }
   }
 
-  final Setup setup;
-  final Progress progress;
+  final WorkloadContext setup;
+  final ProgressDisplay progress;
   final Set<String> warnings = new LinkedHashSet<>();
 
   // Option groups. The last two belong to this workload; the others are shared through the setup.
   final StoreOptions store;
   final ClientOptions clients;
-  final ClusterOptions cluster;
+  final TopologyOptions cluster;
   final MemberOptions members;
   final CompactionOptions compaction;
-  final Turns turns;
-  final WarmUp warmUp;
+  final Rounds turns;
+  final TargetWarmUp warmUp;
 
   /**
    * Servers that {@link #measure} started in addition to the targets, for listing in the report.
    */
-  final List<Report.TargetFacts> peers = new ArrayList<>();
+  final List<Report.TargetInfo> additionalTargets = new ArrayList<>();
 
   /** Declared options that do not affect this workload's results. */
   final Set<String> unusedOptions = new HashSet<>();
 
   /** The default cluster size. */
-  int usualMembers = 1;
+  int defaultMembers = 1;
 
   /** Whether the workload loads its own keys, so that targets need not be filled first. */
   boolean loadsKeys;
@@ -80,26 +80,26 @@ abstract class Workload {
    * Whether it supports {@code --production}: its clients use TLS, and log in again after a member
    * restarts.
    */
-  boolean suitsProduction;
+  boolean supportsProduction;
 
   /** Whether the options that {@code --quick} sets are enough to make it short. */
-  boolean suitsQuick;
+  boolean supportsQuick;
 
   final Scope scope;
   private final List<Object> groups = new ArrayList<>();
 
-  Workload(Setup setup, Scope scope) {
+  Workload(WorkloadContext setup, Scope scope) {
     this.setup = setup;
     this.scope = scope;
-    suitsProduction = !scope.startsOwnMembers();
+    supportsProduction = !scope.startsOwnMembers();
     progress = setup.progress();
     store = setup.store();
     clients = setup.clients();
     cluster = setup.cluster();
     members = cluster.members();
     compaction = setup.compaction();
-    turns = new Turns(progress);
-    warmUp = new WarmUp(progress);
+    turns = new Rounds(progress);
+    warmUp = new TargetWarmUp(progress);
   }
 
   /**
@@ -133,21 +133,21 @@ abstract class Workload {
   }
 
   /** Prepares one target. For the first workload, this runs right after the target starts. */
-  void warmUp(Subject subject) throws IOException {}
+  void warmUp(ConnectedTarget subject) throws IOException {}
 
   /** Measures all targets. By default, each gets one {@link #turn}. */
-  void measure(List<Subject> subjects) throws IOException {
-    Turns.once(subjects, subject -> turn(subject, subjects));
+  void measure(List<ConnectedTarget> subjects) throws IOException {
+    Rounds.runOnce(subjects, subject -> turn(subject, subjects));
   }
 
   /** Measures one target once. A workload that overrides {@link #measure} may not need this. */
-  void turn(Subject subject, List<Subject> all) throws IOException {}
+  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {}
 
   /**
    * Restores the members and keys that this workload removed from a target. Called only if another
    * workload follows.
    */
-  void restore(Subject subject) throws IOException {
+  void restore(ConnectedTarget subject) throws IOException {
     if (subject.target instanceof LocalServers servers && servers.processes().isEmpty()) {
       subject.startEmpty();
     }
@@ -163,7 +163,7 @@ abstract class Workload {
   abstract Section report();
 
   /** Returns the warnings so far that can make the verdict unreliable. */
-  Map<Doubt, String> doubts() {
+  Map<ReliabilityIssue, String> doubts() {
     return Map.of();
   }
 
@@ -174,7 +174,7 @@ abstract class Workload {
   final Section section(String description, List<Metric> metrics) {
     String settings =
         (groups.contains(compaction) ? compaction.describe() : "")
-            + (setup.run().isProduction() ? Production.DESCRIPTION : "");
+            + (setup.run().isProduction() ? ProductionSettings.DESCRIPTION : "");
     if (setup.run().peerDelayNs() > 0) {
       settings +=
           " Traffic between members is delayed by %s in each direction."

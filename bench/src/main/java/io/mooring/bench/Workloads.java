@@ -1,6 +1,6 @@
 package io.mooring.bench;
 
-import io.mooring.bench.options.Arguments;
+import io.mooring.bench.options.RawOptions;
 import java.util.List;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -10,7 +10,7 @@ final class Workloads {
   private Workloads() {}
 
   /** Returns a new instance of each named workload, in the order in which the help lists them. */
-  static List<Workload> all(Setup setup) {
+  static List<Workload> all(WorkloadContext setup) {
     return List.of(
         new OperationsBench(setup),
         new SizeBench(setup),
@@ -42,7 +42,7 @@ final class Workloads {
    * Returns a new workload for a command-line argument. An unknown name is treated as a request
    * mix.
    */
-  static Workload named(String word, Setup setup) {
+  static Workload named(String word, WorkloadContext setup) {
     return all(setup).stream()
         .filter(load -> load.name().equals(word))
         .findFirst()
@@ -50,7 +50,7 @@ final class Workloads {
   }
 
   /** Returns the options that affect a workload's results. */
-  static List<OptionSpec> optionsOf(Workload load, Arguments arguments) {
+  static List<OptionSpec> optionsOf(Workload load, RawOptions arguments) {
     return load.optionHolders().stream()
         .flatMap(holder -> arguments.declaredBy(holder).stream())
         .filter(option -> !load.unusedOptions.contains(option.longestName()))

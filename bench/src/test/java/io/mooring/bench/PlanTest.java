@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.mvccpb.KeyValue;
-import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector.Credentials;
 import io.mooring.bench.load.Distribution;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.options.EngineChoice;
-import io.mooring.bench.options.Program;
+import io.mooring.bench.options.HostApplication;
+import io.mooring.bench.report.Criterion;
 import io.mooring.bench.report.JsonReport;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Need;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.target.Recipients;
 import io.vertx.core.json.JsonArray;
@@ -46,7 +46,7 @@ class PlanTest {
   private static final List<String> ENGINES = List.of("lmdb", "memory", "rocksdb");
 
   /** Has three engines that take any option, a backup of 20 keys, and a server named busy. */
-  private static final class FakeProgram implements Program {
+  private static final class FakeProgram implements HostApplication {
     private final String commit;
 
     FakeProgram(String commit) {
@@ -106,8 +106,8 @@ class PlanTest {
     }
   }
 
-  private static final Program PROGRAM = new FakeProgram("0a1b2c3d");
-  private static final Usage USAGE = new Usage(PROGRAM);
+  private static final HostApplication PROGRAM = new FakeProgram("0a1b2c3d");
+  private static final CommandSyntax USAGE = new CommandSyntax(PROGRAM);
   private static final CommandLine COMMAND = command();
 
   private static CommandLine command() {
@@ -124,7 +124,7 @@ class PlanTest {
     return parse(line, PROGRAM);
   }
 
-  private static Plan parse(String line, Program program) {
+  private static Plan parse(String line, HostApplication program) {
     ParseResult parsed = COMMAND.parseArgs(line.isEmpty() ? new String[0] : line.split(" ", -1));
     List<String> loads = List.of(parsed.matchedPositionalValue(0, new String[0]));
     PrintStream nowhere =
@@ -134,10 +134,10 @@ class PlanTest {
         USAGE.arguments(parsed),
         withUser -> Credentials.NONE,
         program,
-        new Progress(nowhere));
+        new ProgressDisplay(nowhere));
   }
 
-  private static Setup setup(String line) {
+  private static WorkloadContext setup(String line) {
     return parse(line).steps.get(0).setup();
   }
 
@@ -182,7 +182,7 @@ class PlanTest {
       boolean leased,
       int members,
       double period) {
-    Setup setup = setup(line);
+    WorkloadContext setup = setup(line);
     assertThat(setup.space().count()).isEqualTo(keys);
     assertThat(setup.space().data().describe()).contains(values);
     assertThat(setup.space().leases()).isEqualTo(leases);
@@ -241,7 +241,7 @@ class PlanTest {
   @Test
   void warnsBeforeTheRunIfTheBuildHasNoCommit() {
     assertThat(parse("put").warnings).isEmpty();
-    assertThat(parse("put", new FakeProgram(Program.UNKNOWN_COMMIT)).warnings)
+    assertThat(parse("put", new FakeProgram(HostApplication.UNKNOWN_COMMIT)).warnings)
         .singleElement()
         .asString()
         .contains("Git checkout");
@@ -318,8 +318,8 @@ class PlanTest {
           @Override
           Section report() {
             List<Metric> sizes =
-                Stream.of(Need.MEMORY, Need.DISK)
-                    .map(need -> Metric.bytes("", "").answering(need))
+                Stream.of(Criterion.MEMORY, Criterion.DISK)
+                    .map(need -> Metric.bytes("", "").forCriterion(need))
                     .toList();
             ENGINES.forEach(engine -> sizes.forEach(size -> size.add(engine, 1)));
             return Section.of("size", "", sizes);
@@ -335,7 +335,7 @@ class PlanTest {
 
   @Test
   void eachTargetFollowsEachOtherEquallyOften() {
-    assertThat(IntStream.range(0, 6).mapToObj(round -> Turns.order(round, ENGINES)))
+    assertThat(IntStream.range(0, 6).mapToObj(round -> Rounds.order(round, ENGINES)))
         .doesNotHaveDuplicates();
   }
 
@@ -352,7 +352,7 @@ class PlanTest {
     Results results = new Results(plan, "", "");
     MixBench load = (MixBench) plan.steps.get(0).workloads().get(0);
     load.throughput.add("lmdb", 100).add("rocksdb", 100);
-    results.lost(target, cause);
+    results.recordFailure(target, cause);
     load.throughput.add("memory", 100);
     results.begin(plan.steps.get(0), load);
     results.finish();

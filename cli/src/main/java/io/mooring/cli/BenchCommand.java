@@ -1,14 +1,14 @@
 package io.mooring.cli;
 
 import io.mooring.api.error.Secrets;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.bench.Benchmark;
-import io.mooring.bench.Usage;
-import io.mooring.bench.client.Connector.Credentials;
+import io.mooring.bench.CommandSyntax;
+import io.mooring.bench.client.GrpcConnector.Credentials;
 import io.mooring.cli.command.Command;
+import io.mooring.cli.command.CommandParser;
+import io.mooring.cli.command.CredentialOptions;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.LoginOptions;
-import io.mooring.cli.command.Parser;
 import io.mooring.cli.command.UsageException;
 import io.mooring.net.tls.ClientTls;
 import java.io.IOException;
@@ -33,13 +33,13 @@ import picocli.CommandLine.Spec;
 final class BenchCommand implements Command {
 
   private final BenchProgram program = new BenchProgram();
-  private final Usage usage = new Usage(program);
+  private final CommandSyntax usage = new CommandSyntax(program);
   private CommandSpec spec = CommandSpec.create();
 
   /**
    * Ignores ETCDCTL_ENDPOINTS, so that the environment cannot point a benchmark at a live cluster.
    */
-  @Mixin private final LoginOptions login = new LoginOptions();
+  @Mixin private final CredentialOptions login = new CredentialOptions();
 
   @Parameters(paramLabel = "WORKLOAD", description = "Workloads to run, in order")
   private List<String> loads = new ArrayList<>();
@@ -53,7 +53,7 @@ final class BenchCommand implements Command {
 
   @Override
   public CommandLine helpTopic(CommandLine model, List<String> words) {
-    return Parser.model(usage.help(words), List.of());
+    return CommandParser.model(usage.help(words), List.of());
   }
 
   @Override
@@ -64,7 +64,7 @@ final class BenchCommand implements Command {
       Benchmark.run(
           loads,
           usage.arguments(parsed),
-          withUser -> credentials(invocation, withUser),
+          needsUser -> credentials(invocation, needsUser),
           line,
           program,
           invocation.out(),
@@ -73,14 +73,14 @@ final class BenchCommand implements Command {
     } catch (IllegalArgumentException e) {
       throw UsageException.invalid("bench: " + e.getMessage());
     } catch (IOException e) {
-      throw new StartException("bench: " + e.getMessage());
+      throw new StartupException("bench: " + e.getMessage());
     }
   }
 
-  private Credentials credentials(Invocation invocation, boolean withUser) {
+  private Credentials credentials(Invocation invocation, boolean needsUser) {
     Map<String, String> values =
-        withUser ? login.valuesWithPassword(invocation) : login.values(invocation.environment());
-    String user = withUser ? values.get("user") : null;
+        needsUser ? login.valuesWithPassword(invocation) : login.values(invocation.environment());
+    String user = needsUser ? values.get("user") : null;
     String password = values.get("password");
     return new Credentials(
         file(values, "cacert"),

@@ -3,12 +3,12 @@ package io.mooring.cli;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.backup.BackupKeys;
 import io.mooring.base.Version;
-import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector.Credentials;
 import io.mooring.cli.cert.CertCommand;
 import io.mooring.cli.command.MemberHttp;
 import io.mooring.cli.plugin.Plugins;
-import io.mooring.cli.process.Program;
+import io.mooring.cli.process.ProgramInfo;
 import io.mooring.config.GoDuration;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
@@ -27,9 +27,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Gives {@code mooring bench} access to this program's engines, readers and parsers. */
-final class BenchProgram implements io.mooring.bench.options.Program {
+final class BenchProgram implements io.mooring.bench.options.HostApplication {
 
-  private static final int BACKUP_HEAP_PART = 3;
+  private static final int BACKUP_HEAP_DIVISOR = 3;
   private static final Duration METRICS_TIMEOUT = Duration.ofSeconds(10);
 
   @Override
@@ -39,17 +39,17 @@ final class BenchProgram implements io.mooring.bench.options.Program {
 
   @Override
   public String commit() {
-    return Program.commit();
+    return ProgramInfo.commit();
   }
 
   @Override
   public List<String> command() {
-    return Program.javaCommand();
+    return ProgramInfo.javaCommand();
   }
 
   @Override
   public List<String> engines() {
-    return List.copyOf(Program.engineNames());
+    return List.copyOf(ProgramInfo.engineNames());
   }
 
   @Override
@@ -69,7 +69,7 @@ final class BenchProgram implements io.mooring.bench.options.Program {
   @Override
   public void readBackup(Path file, Consumer<KeyValue> each) throws IOException {
     try {
-      BackupKeys.forEach(file, Runtime.getRuntime().maxMemory() / BACKUP_HEAP_PART, each);
+      BackupKeys.forEach(file, Runtime.getRuntime().maxMemory() / BACKUP_HEAP_DIVISOR, each);
     } catch (IOException e) {
       // Strip the part of etcd's missing-hash error that names a restore-only option.
       throw new IOException(

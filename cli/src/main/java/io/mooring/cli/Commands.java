@@ -1,7 +1,7 @@
 package io.mooring.cli;
 
 import io.mooring.api.error.Secrets;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.admin.AlarmCommand;
 import io.mooring.cli.admin.CompactCommand;
 import io.mooring.cli.admin.DefragCommand;
@@ -16,10 +16,10 @@ import io.mooring.cli.cert.CertCommand;
 import io.mooring.cli.cluster.ClusterCommand;
 import io.mooring.cli.cluster.DemoCommand;
 import io.mooring.cli.command.Command;
+import io.mooring.cli.command.CommandParser;
 import io.mooring.cli.command.GlobalOptions;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.Parser;
 import io.mooring.cli.command.UsageException;
 import io.mooring.cli.importing.ImportCommand;
 import io.mooring.cli.inspect.DuCommand;
@@ -35,15 +35,15 @@ import io.mooring.cli.keys.LsCommand;
 import io.mooring.cli.keys.PutCommand;
 import io.mooring.cli.keys.TxnCommand;
 import io.mooring.cli.keys.WatchCommand;
-import io.mooring.cli.registry.ControlCommand;
 import io.mooring.cli.registry.DeregisterCommand;
+import io.mooring.cli.registry.OverrideCommand;
 import io.mooring.cli.registry.RegisterCommand;
 import io.mooring.cli.registry.ServicesCommand;
 import io.mooring.cli.revert.HistoryCommand;
 import io.mooring.cli.revert.RevertCommand;
 import io.mooring.cli.snapshot.SnapshotCommand;
 import io.mooring.config.ConfigException;
-import io.mooring.config.Nearest;
+import io.mooring.config.Suggestions;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -102,9 +102,9 @@ public final class Commands {
                   DeregisterCommand.class),
               new Line(
                   "Take an instance out of service, or put it back",
-                  ControlCommand.Drain.class,
-                  ControlCommand.Undrain.class),
-              new Line("Change an instance's share of traffic", ControlCommand.Weight.class)),
+                  OverrideCommand.Drain.class,
+                  OverrideCommand.Undrain.class),
+              new Line("Change an instance's share of traffic", OverrideCommand.Weight.class)),
           new Group(
               "Operations",
               new Line(
@@ -154,14 +154,14 @@ public final class Commands {
               GROUPS.stream()
                   .flatMap(group -> group.lines().stream())
                   .flatMap(line -> line.commands().stream()),
-              Stream.of(RehearseCommand.class))
+              Stream.of(TrainingCommand.class))
           .toList();
 
   /**
    * Maps other tools' command names to ours. A spelling suggestion would mislead here, for example
    * by proposing {@code get} for {@code set}.
    */
-  private static final Map<String, String> OTHER_NAMES =
+  private static final Map<String, String> SYNONYMS =
       Map.of(
           "set", "put",
           "delete", "del",
@@ -192,15 +192,15 @@ public final class Commands {
           "expected a command after the global options; all other options go after the command"
               + " (see mooring help)");
     }
-    CommandLine program = model(name, Secrets.hasLogin(words.subList(0, at)));
-    Command command = Parser.parse(program, words);
-    for (String option : Parser.overriddenOptions(program)) {
+    CommandLine program = model(name, Secrets.hasCredentialOption(words.subList(0, at)));
+    Command command = CommandParser.parse(program, words);
+    for (String option : CommandParser.overriddenOptions(program)) {
       invocation.noteIgnored("an earlier " + option, "the last one counts");
     }
     try {
       return command.run(invocation);
-    } catch (StartException e) {
-      throw new StartException(Hints.withRemedy(String.valueOf(e.getMessage())), e);
+    } catch (StartupException e) {
+      throw new StartupException(Hints.withRemedy(String.valueOf(e.getMessage())), e);
     }
   }
 
@@ -234,7 +234,7 @@ public final class Commands {
 
   /** Returns the picocli model of all commands. */
   static CommandLine model() {
-    return Parser.model(new Commands(), ALL);
+    return CommandParser.model(new Commands(), ALL);
   }
 
   /**
@@ -250,13 +250,14 @@ public final class Commands {
     for (Class<?> command : ALL) {
       List<String> aliases = List.of(command.getAnnotation(CommandLine.Command.class).aliases());
       if (nameOf(command).equals(name) || aliases.contains(name)) {
-        return Parser.model(new Commands(), List.of(command));
+        return CommandParser.model(new Commands(), List.of(command));
       }
     }
     List<String> names =
         Stream.concat(Stream.of("start"), ALL.stream().map(Commands::nameOf)).toList();
-    String meant = OTHER_NAMES.get(name);
-    String hint = meant == null ? Nearest.hint(name, names, "") : Nearest.suggest(meant);
+    String synonym = SYNONYMS.get(name);
+    String hint =
+        synonym == null ? Suggestions.hint(name, names, "") : Suggestions.suggest(synonym);
     throw UsageException.invalid(
         "unknown command "
             + (afterCredentials ? Hints.NOT_SHOWN : ConfigException.quote(name))

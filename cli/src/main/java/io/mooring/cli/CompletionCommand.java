@@ -36,13 +36,13 @@ final class CompletionCommand implements Command {
       throw UsageException.invalid("completion", shell, "must be bash or zsh");
     }
     CommandLine program = Commands.model().addSubcommand("start", CommandSpec.create());
-    complete(program);
+    addUnparsedOptions(program);
     invocation.out().print(AutoComplete.bash("mooring", program));
     return 0;
   }
 
   /** Adds the options that picocli does not parse: {@code --help} and the server flags. */
-  private static void complete(CommandLine command) {
+  private static void addUnparsedOptions(CommandLine command) {
     CommandSpec spec = command.getCommandSpec();
     spec.addOption(OptionSpec.builder("--help").build());
     if (spec.qualifiedName().matches("mooring( start| config show| config check)?")) {
@@ -53,6 +53,8 @@ final class CompletionCommand implements Command {
         }
       }
     }
-    command.getSubcommands().values().stream().distinct().forEach(CompletionCommand::complete);
+    command.getSubcommands().values().stream()
+        .distinct()
+        .forEach(CompletionCommand::addUnparsedOptions);
   }
 }

@@ -52,7 +52,7 @@ final class ConfigCommand {
       return List.of();
     }
 
-    final StartPreview preview(Invocation invocation) {
+    final StartupPreview preview(Invocation invocation) {
       if (!flags.isEmpty() && flags.get(0).matches("[^-].*\\.(ya?ml|json|conf)")) {
         throw UsageException.invalid(
             "to use a configuration file, pass --config-file " + Hints.quote(flags.get(0)));
@@ -61,7 +61,7 @@ final class ConfigCommand {
       if (parsed.action() == CommandLineParser.Action.VERSION) {
         invocation.noteIgnored("--version", "it is not a setting; run mooring version instead");
       }
-      return new StartPreview(parsed, invocation.environment(), Plugins.engines());
+      return new StartupPreview(parsed, invocation.environment(), Plugins.engines());
     }
   }
 
@@ -97,11 +97,11 @@ final class ConfigCommand {
   static final class Check extends WithServerFlags {
     @Override
     public int run(Invocation invocation) {
-      StartPreview start = preview(invocation);
-      invocation.host().silenceLog();
+      StartupPreview start = preview(invocation);
+      invocation.host().disableLogging();
       start.checkFiles(Plugins.engines());
       PrintStream err = invocation.err();
-      printRemarks(start, err);
+      printNotesAndWarnings(start, err);
       int count = start.warnings.size();
       if (count > 0) {
         err.println(
@@ -112,9 +112,9 @@ final class ConfigCommand {
           .out()
           .printf(
               "the configuration is valid: member %s, engine %s, data directory %s%n",
-              Secrets.plainPart(start.config.name()),
+              Secrets.safePrefix(start.config.name()),
               start.engine,
-              Secrets.plainPart(start.config.dataDir().toAbsolutePath().toString()));
+              Secrets.safePrefix(start.config.dataDir().toAbsolutePath().toString()));
       return 0;
     }
   }
@@ -143,7 +143,7 @@ final class ConfigCommand {
     }
   }
 
-  private static void show(StartPreview start, Engines engines, PrintStream out) {
+  private static void show(StartupPreview start, Engines engines, PrintStream out) {
     String format = "%-34s %-" + VALUE_WIDTH + "s %-34s %s%n";
     out.printf(format, "SETTING", "VALUE", "SET BY", "DEFAULT");
     for (Flag flag : FlagCatalogue.instance().all()) {
@@ -160,7 +160,7 @@ final class ConfigCommand {
         } else if (flag.treatment() == Treatment.NOTED) {
           origin += " (no effect)";
         }
-        out.printf(format, flag.name(), shown(value), origin, shown(flag.defaultValue()));
+        out.printf(format, flag.name(), orDash(value), origin, orDash(flag.defaultValue()));
       }
     }
     out.printf("%n%-34s %s%n", "ENGINE OPTION", "DESCRIPTION");
@@ -169,15 +169,15 @@ final class ConfigCommand {
         out.printf("%-34s %s%n", engine + "." + option.name(), option.description());
       }
     }
-    printRemarks(start, out);
+    printNotesAndWarnings(start, out);
   }
 
-  private static void printRemarks(StartPreview start, PrintStream out) {
+  private static void printNotesAndWarnings(StartupPreview start, PrintStream out) {
     start.notes.forEach(note -> out.println("note: " + SafeText.message(note)));
     start.warnings.forEach(warning -> out.println("warning: " + SafeText.message(warning)));
   }
 
-  private static String shown(String value) {
+  private static String orDash(String value) {
     return value.isEmpty() ? "-" : value;
   }
 

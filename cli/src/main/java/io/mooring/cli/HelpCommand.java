@@ -1,8 +1,8 @@
 package io.mooring.cli;
 
 import io.mooring.cli.command.Command;
+import io.mooring.cli.command.CommandParser;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.Parser;
 import io.mooring.cli.command.UsageException;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +41,7 @@ final class HelpCommand implements Command {
         break;
       }
     }
-    invocation.out().print(Parser.help(command));
+    invocation.out().print(CommandParser.help(command));
     return 0;
   }
 }

@@ -1,6 +1,6 @@
 package io.mooring.cli;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.UsageException;
@@ -96,13 +96,13 @@ final class SimCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    invocation.host().silenceLog(); // the simulated members log thousands of faults
+    invocation.host().disableLogging(); // the simulated members log thousands of faults
     long limit = minutes != null ? minutes : seeds == Long.MAX_VALUE ? 1 : Long.MAX_VALUE;
     try {
       return new Simulation(invocation.out(), seconds, engine)
           .run(first, seeds, TimeUnit.MINUTES.toNanos(limit));
     } catch (IOException e) {
-      throw new StartException("sim: cannot create a temporary directory: " + e.getMessage());
+      throw new StartupException("sim: cannot create a temporary directory: " + e.getMessage());
     }
   }
 }

@@ -2,7 +2,7 @@ package io.mooring.cli;
 
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.process.Program;
+import io.mooring.cli.process.ProgramInfo;
 import picocli.CommandLine;
 
 /** The {@code mooring version} command, which is equivalent to {@code mooring --version}. */
@@ -13,7 +13,7 @@ final class VersionCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    invocation.out().print(Program.versions());
+    invocation.out().print(ProgramInfo.versions());
     return 0;
   }
 }

@@ -2,7 +2,7 @@ package io.mooring.server;
 
 import io.mooring.api.error.Secrets;
 import io.mooring.api.os.Signals;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.Commands;
 import io.mooring.cli.cluster.LocalCluster;
 import io.mooring.cli.command.Command;
@@ -17,8 +17,8 @@ import io.mooring.cli.process.LogSettingsWatcher;
 import io.mooring.cli.process.Logging;
 import io.mooring.cli.process.MemberProcess;
 import io.mooring.cli.process.NativeLibraries;
-import io.mooring.cli.process.Program;
-import io.mooring.cli.process.StartClock;
+import io.mooring.cli.process.ProgramInfo;
+import io.mooring.cli.process.StartupClock;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.CommandLineParser.Parsed;
 import io.mooring.config.ConfigException;
@@ -46,7 +46,7 @@ public final class Main {
     if (member) {
       Signals.exitWithStatusZero(); // first, because an earlier SIGTERM exits with 143
     }
-    StartClock.begin();
+    StartupClock.begin();
     JdkSettings.apply();
     int exitCode = run(member, args);
     if (exitCode != Command.RUNNING) {
@@ -65,7 +65,7 @@ public final class Main {
       return fail(e, e.exitCode());
     } catch (ConfigException e) {
       return fail(e, e.exitCode());
-    } catch (StartException e) {
+    } catch (StartupException e) {
       return fail(e, 1);
     }
   }
@@ -91,12 +91,12 @@ public final class Main {
    * load picocli.
    */
   private static int server(String[] given) {
-    String[] args = GlobalOptions.startFirst(List.of(given)).toArray(new String[0]);
+    String[] args = GlobalOptions.moveStartToFront(List.of(given)).toArray(new String[0]);
     Parsed parsed = CommandLineParser.parse(args);
     return switch (parsed.action()) {
       case HELP -> args[0].equals("start") ? command("help", "start") : command("help");
       case VERSION -> {
-        OUT.print(Program.versions());
+        OUT.print(ProgramInfo.versions());
         yield 0;
       }
       case START -> start(parsed);
@@ -104,7 +104,7 @@ public final class Main {
   }
 
   private static int start(Parsed parsed) {
-    Set<String> engines = Program.engineNames();
+    Set<String> engines = ProgramInfo.engineNames();
     Settings settings = Settings.resolve(parsed.flags(), System.getenv());
     NodeConfig config = NodeConfig.read(settings, engines);
     Plugins.engines().configure(config); // validates the engine options

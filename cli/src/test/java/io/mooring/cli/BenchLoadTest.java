@@ -20,22 +20,22 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.backup.BackupKeys;
-import io.mooring.bench.client.Connector;
-import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.client.GrpcConnector.Credentials;
 import io.mooring.bench.load.BackupData;
-import io.mooring.bench.load.Compaction;
+import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.Distribution;
 import io.mooring.bench.load.FanOut;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.KeyWatchers;
-import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
+import io.mooring.bench.load.OpenLoopTraffic;
+import io.mooring.bench.load.PeriodicCompactor;
 import io.mooring.bench.load.Recorder;
-import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RegistryShape.Style;
-import io.mooring.bench.load.Traffic;
 import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.TestAuthority;
 import io.mooring.testing.TestNode;
@@ -68,21 +68,21 @@ class BenchLoadTest {
   @TempDir private static Path directory;
 
   private static TestNode member;
-  private static Connector connector;
-  private static Load load;
+  private static GrpcConnector connector;
+  private static ClientPool load;
 
   @BeforeAll
   static void start() throws IOException {
     member = TestNode.start(directory, "memory");
-    connector = new Connector(1, Credentials.NONE);
+    connector = new GrpcConnector(1, Credentials.NONE);
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
-    load = Load.connect(connector, List.of(endpoint), SPACE, 8, 1);
+    load = ClientPool.connect(connector, List.of(endpoint), SPACE, 8, 1);
     load.prepare(1);
   }
 
   @AfterAll
   static void stop() throws IOException {
-    Load.clean(connector, new Endpoint("127.0.0.1", member.clientPort(), false), SPACE);
+    ClientPool.clean(connector, new Endpoint("127.0.0.1", member.clientPort(), false), SPACE);
     load.close();
     connector.close();
     member.close();
@@ -109,14 +109,14 @@ class BenchLoadTest {
       })
   void everyAnswerIsRight(String operations) throws IOException {
     Mix mix = Mix.parse(operations, SPACE);
-    Recorder closed = load.run(mix, 0, 0.2, Load.Progress.NONE);
+    Recorder closed = load.run(mix, 0, 0.2, ClientPool.PhaseListener.NONE);
     assertThat(closed.failures()).isEmpty();
     assertThat(closed.allLatencies().getTotalCount()).isPositive();
   }
 
   @Test
   void aFixedRateIsKeptAndEveryArrivalIsCounted() throws IOException {
-    Recorder paced = load.run(Mix.parse("get", SPACE), 100, 0.5, Load.Progress.NONE);
+    Recorder paced = load.run(Mix.parse("get", SPACE), 100, 0.5, ClientPool.PhaseListener.NONE);
     assertThat(paced.failures()).isEmpty();
     assertThat(paced.allLatencies().getTotalCount()).isEqualTo(50);
   }
@@ -126,13 +126,13 @@ class BenchLoadTest {
     KeySpace space = KeySpace.of(25_000, 10, 300);
     try (TestNode node = TestNode.start(own, "memory")) {
       Endpoint endpoint = new Endpoint("127.0.0.1", node.clientPort(), false);
-      try (Load twoClients = Load.connect(connector, List.of(endpoint), space, 2, 1)) {
+      try (ClientPool twoClients = ClientPool.connect(connector, List.of(endpoint), space, 2, 1)) {
         twoClients.prepare(1);
       }
       long filledRevision = countAll(endpoint).getHeader().getRevision();
-      Load.clean(connector, endpoint, space);
+      ClientPool.clean(connector, endpoint, space);
       // Finding nothing to remove is no failure.
-      Load.clean(connector, endpoint, space);
+      ClientPool.clean(connector, endpoint, space);
       RangeResponse keys = countAll(endpoint);
       assertThat(keys.getCount()).isZero();
       assertThat(keys.getHeader().getRevision()).isEqualTo(filledRevision + 3);
@@ -169,15 +169,16 @@ class BenchLoadTest {
             "put,get,delete,range-10,range-600-paged,range-600-streamed,range-10-counted", space);
     try (TestNode node = TestNode.start(own, "memory")) {
       List<Endpoint> endpoints = List.of(new Endpoint("127.0.0.1", node.clientPort(), false));
-      try (Load clients = Load.connect(connector, endpoints, space, 4, 1);
+      try (ClientPool clients = ClientPool.connect(connector, endpoints, space, 4, 1);
           FanOut fanOut = FanOut.open(connector, endpoints, space, 2, 1)) {
         clients.prepare(1);
-        Recorder recorder = clients.run(mix, 200, 0.5, Load.Progress.NONE);
+        Recorder recorder = clients.run(mix, 200, 0.5, ClientPool.PhaseListener.NONE);
         assertThat(recorder.failures()).isEmpty();
         assertThat(recorder.allLatencies().getTotalCount()).isEqualTo(100);
-        assertThat(fanOut.run(100, 0.3, Load.Progress.NONE).last().getTotalCount()).isEqualTo(30);
+        assertThat(fanOut.run(100, 0.3, ClientPool.PhaseListener.NONE).last().getTotalCount())
+            .isEqualTo(30);
       }
-      Load.clean(connector, endpoints.get(0), space);
+      ClientPool.clean(connector, endpoints.get(0), space);
       assertThat(countAll(endpoints.get(0)).getCount()).isZero();
     }
   }
@@ -206,7 +207,7 @@ class BenchLoadTest {
                 "--cert-file=" + own.resolve("server.crt"),
                 "--key-file=" + own.resolve("server.key"),
                 "--trusted-ca-file=" + trusted);
-        Connector secure = new Connector(1, credentials)) {
+        GrpcConnector secure = new GrpcConnector(1, credentials)) {
       Endpoint endpoint = new Endpoint("127.0.0.1", node.clientPort(), true);
       String auth = "/etcdserverpb.Auth/";
       secure.call(
@@ -225,9 +226,10 @@ class BenchLoadTest {
           AuthEnableRequest.getDefaultInstance(),
           AuthEnableResponse.parser());
       secure.logIn(endpoint);
-      try (Load users = Load.connect(secure, List.of(endpoint), SPACE, 2, 1)) {
+      try (ClientPool users = ClientPool.connect(secure, List.of(endpoint), SPACE, 2, 1)) {
         users.prepare(1);
-        Recorder recorder = users.run(Mix.parse("put", SPACE), 0, 0.1, Load.Progress.NONE);
+        Recorder recorder =
+            users.run(Mix.parse("put", SPACE), 0, 0.1, ClientPool.PhaseListener.NONE);
         assertThat(recorder.failures()).isEmpty();
         assertThat(recorder.allLatencies().getTotalCount()).isPositive();
       }
@@ -237,14 +239,14 @@ class BenchLoadTest {
   @Test
   void everyWatcherOfTheRegistrySeesEveryChangeAndDeadInstancesExpire() {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
-    Registry registry =
-        new Registry(connector, List.of(endpoint), RegistryShape.oneService(50, 10));
+    RegistryClients registry =
+        new RegistryClients(connector, List.of(endpoint), RegistryShape.oneService(50, 10));
     registry.register().join();
     registry.watch().join();
     registry.deploy(20);
     registry.change(100, 1).join();
-    Registry.Outcome outcome = registry.outcome(10).join();
-    Histogram lateUs = registry.die(5, 30).join();
+    RegistryClients.Outcome outcome = registry.outcome(10).join();
+    Histogram lateUs = registry.stopRenewing(5, 30).join();
     registry.finish().join();
     assertThat(lateUs.getTotalCount()).isEqualTo(5);
     assertThat(lateUs.getMaxValue()).as("all five were seen to expire").isLessThan(20_000_000);
@@ -258,14 +260,15 @@ class BenchLoadTest {
   void quietClientsOutliveTheirTtlAndTheirConnections(Style style) {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
     RegistryShape shape = new RegistryShape(100, 5, 20, 6, style, 6, "/services/s%d/", 200, 0, 8);
-    Registry registry = new Registry(connector, List.of(endpoint, endpoint, endpoint), shape);
+    RegistryClients registry =
+        new RegistryClients(connector, List.of(endpoint, endpoint, endpoint), shape);
     registry.connect(8).join();
     registry.register().join();
     registry.watch().join();
     registry.reregister(10, 1).join();
     registry.reconnect();
     registry.reregister(10, 7).join();
-    Registry.Outcome outcome = registry.outcome(10).join();
+    RegistryClients.Outcome outcome = registry.outcome(10).join();
     assertThat(outcome.missed()).isZero();
     assertThat(outcome.expired()).isZero();
     assertThat(registry.latencies().join().getTotalCount()).isEqualTo(80 * 4);
@@ -276,11 +279,11 @@ class BenchLoadTest {
   @Test
   void normalTrafficGetsEveryResponseAndEventAcrossAReconnect() {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
-    Registry registry =
-        new Registry(connector, List.of(endpoint), RegistryShape.fleet(200).unrenewed());
+    RegistryClients registry =
+        new RegistryClients(connector, List.of(endpoint), RegistryShape.fleet(200).unrenewed());
     registry.register().join();
     registry.watch().join();
-    Traffic traffic = new Traffic(registry);
+    OpenLoopTraffic traffic = new OpenLoopTraffic(registry);
     traffic.start(2_000, Integer.MAX_VALUE);
     awaitResponsesOfEachKind(traffic);
     registry.reconnect();
@@ -294,7 +297,7 @@ class BenchLoadTest {
     registry.finish().join();
   }
 
-  private static void awaitResponsesOfEachKind(Traffic traffic) {
+  private static void awaitResponsesOfEachKind(OpenLoopTraffic traffic) {
     await()
         .until(
             () ->
@@ -305,8 +308,8 @@ class BenchLoadTest {
   @Test
   void aKeyThatAnotherClientDeletesCountsAsAVanishedInstance() throws IOException {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
-    Registry registry =
-        new Registry(connector, List.of(endpoint), RegistryShape.quiet(20, 3, 2, Style.GO));
+    RegistryClients registry =
+        new RegistryClients(connector, List.of(endpoint), RegistryShape.quiet(20, 3, 2, Style.GO));
     registry.register().join();
     registry.watch().join();
     connector.call(
@@ -325,13 +328,13 @@ class BenchLoadTest {
   @ValueSource(ints = {1, 2})
   void everyWatcherSeesEveryChange(int loops) throws IOException {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
-    try (Connector several = new Connector(loops, Credentials.NONE);
+    try (GrpcConnector several = new GrpcConnector(loops, Credentials.NONE);
         FanOut fanOut = FanOut.open(several, List.of(endpoint), SPACE, 25, loops)) {
-      FanOut.Outcome full = fanOut.run(0, 0.3, Load.Progress.NONE);
+      FanOut.Outcome full = fanOut.run(0, 0.3, ClientPool.PhaseListener.NONE);
       assertThat(full.missed()).isZero();
       assertThat(full.failure()).isEmpty();
       assertThat(full.last().getTotalCount()).isPositive();
-      FanOut.Outcome paced = fanOut.run(100, 0.5, Load.Progress.NONE);
+      FanOut.Outcome paced = fanOut.run(100, 0.5, ClientPool.PhaseListener.NONE);
       assertThat(paced.missed()).isZero();
       assertThat(paced.first().getTotalCount()).isEqualTo(50);
       assertThat(paced.last().getTotalCount()).isEqualTo(50);
@@ -343,7 +346,7 @@ class BenchLoadTest {
   void aWrongAnswerCountsAsAFailure() throws IOException {
     // The keys have values of 300 bytes, so that this key space finds each of them wrong.
     Mix other = Mix.parse("get", KeySpace.of(1_200, 301, 8));
-    Recorder recorder = load.run(other, 100, 0.1, Load.Progress.NONE);
+    Recorder recorder = load.run(other, 100, 0.1, ClientPool.PhaseListener.NONE);
     assertThat(recorder.succeededCalls()).isZero();
     assertThat(recorder.failures())
         .containsKey("incorrect response: a key has another key's value");
@@ -354,12 +357,13 @@ class BenchLoadTest {
     KeySpace space = new KeySpace(SPACE.data(), 8, Distribution.UNIFORM, true);
     try (TestNode node = TestNode.start(own.resolve("data"), "memory")) {
       Endpoint endpoint = new Endpoint("127.0.0.1", node.clientPort(), false);
-      try (Load clients = Load.connect(connector, List.of(endpoint), space, 4, 1);
+      try (ClientPool clients = ClientPool.connect(connector, List.of(endpoint), space, 4, 1);
           KeyWatchers watchers = new KeyWatchers(connector, List.of(endpoint), space, 17, 0)) {
         clients.prepare(1);
         long filled = countAll(endpoint).getHeader().getRevision();
         Recorder puts =
-            clients.run(Mix.parse("put,compare-and-put", space), 0, 0.2, Load.Progress.NONE);
+            clients.run(
+                Mix.parse("put,compare-and-put", space), 0, 0.2, ClientPool.PhaseListener.NONE);
         long changes = countAll(endpoint).getHeader().getRevision() - filled;
 
         assertThat(puts.failures()).isEmpty();
@@ -375,8 +379,9 @@ class BenchLoadTest {
   @Test
   void compactionKeepsTheHistoryOfOnePeriod() throws IOException {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
-    Compaction compaction = new Compaction(connector, 100);
-    Load.Progress phase = compaction.during(200, List.of(endpoint), Load.Progress.NONE);
+    PeriodicCompactor compaction = new PeriodicCompactor(connector, 100);
+    ClientPool.PhaseListener phase =
+        compaction.during(200, List.of(endpoint), ClientPool.PhaseListener.NONE);
     long first = countAll(endpoint).getHeader().getRevision();
     phase.mayStop(0, 0);
     assertThat(compaction.takeProblems()).isEmpty();

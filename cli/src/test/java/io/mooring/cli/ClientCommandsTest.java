@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.UsageException;
 import io.mooring.client.MooringClient;
 import io.mooring.client.ServiceInstance;
@@ -77,7 +77,7 @@ class ClientCommandsTest {
     assertThat(terminal.run("get one")).isEqualTo(3);
     assertThat(terminal.err()).isEqualTo("mooring: no such key: one\n");
     assertThatThrownBy(() -> terminal.run("get one --rev 999999"))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining("future revision");
   }
 
@@ -335,7 +335,7 @@ class ClientCommandsTest {
     String dead = "127.0.0.1:" + Tools.freePort();
     for (String command : new String[] {"get a", "put a b", "del a", "watch a", "services"}) {
       assertThatThrownBy(() -> terminal.run(command + " --endpoints " + dead))
-          .isInstanceOf(StartException.class)
+          .isInstanceOf(StartupException.class)
           .hasMessage("http://" + dead + ": connection refused");
     }
   }

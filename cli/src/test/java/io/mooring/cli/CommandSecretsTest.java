@@ -3,7 +3,7 @@ package io.mooring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.cli.process.Program;
+import io.mooring.cli.process.ProgramInfo;
 import io.mooring.testing.TestNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -108,7 +108,7 @@ class CommandSecretsTest {
     for (String name : List.of("a.html", "a.json", "a.md")) {
       assertThat(Files.readString(temp.resolve(name)))
           .as(name)
-          .contains("--user=root:...", Program.commit())
+          .contains("--user=root:...", ProgramInfo.commit())
           .doesNotContain(SECRET);
     }
     assertThat(terminal.out() + terminal.err()).doesNotContain(SECRET);

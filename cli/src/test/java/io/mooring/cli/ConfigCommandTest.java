@@ -3,7 +3,7 @@ package io.mooring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.UsageException;
 import io.mooring.config.ConfigException;
 import io.mooring.config.ConfigTestKit;
@@ -187,7 +187,7 @@ class ConfigCommandTest {
         ConfigTestKit.file(directory, "wal_dir: x\ndata-dir: " + directory.resolve("absent"));
     Terminal terminal = new Terminal();
     assertThatThrownBy(() -> terminal.run(command, "--config-file", file))
-        .isInstanceOfAny(StartException.class, UsageException.class);
+        .isInstanceOfAny(StartupException.class, UsageException.class);
     assertThat(terminal.err()).contains("did you mean wal-dir?");
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.client.MooringClient;
 import io.mooring.client.ServiceInstance;
 import io.mooring.testing.CatalogueClient;
@@ -162,7 +162,7 @@ class ServicesCommandTest {
     assertThat(listed("services pay --user pay:x", "id")).containsExactly("a");
     assertThat(terminal.err()).contains("no permission to read", "/rpc/pay/").hasLineCount(1);
     assertThatThrownBy(() -> terminal.run("services cart --user pay:x"))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining("permission denied");
   }
 

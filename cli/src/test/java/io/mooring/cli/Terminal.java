@@ -45,7 +45,7 @@ public final class Terminal {
     host =
         new Invocation.Host() {
           @Override
-          public boolean writesTerminal() {
+          public boolean isStdoutTerminal() {
             return true;
           }
         };
@@ -58,7 +58,7 @@ public final class Terminal {
     host =
         new Invocation.Host() {
           @Override
-          public boolean readsTerminal() {
+          public boolean isStdinTerminal() {
             return true;
           }
 

@@ -46,19 +46,19 @@ public final class Auth {
   /** Enables authentication. The {@code root} user must exist and have the {@code root} role. */
   public CompletableFuture<Void> enable() {
     var request = AuthEnableRequest.getDefaultInstance();
-    return transport.call(Call.ignoring(Rpc.AUTH_ENABLE, request));
+    return transport.call(Call.withoutResult(Rpc.AUTH_ENABLE, request));
   }
 
   /** Disables authentication, which gives all clients full access. */
   public CompletableFuture<Void> disable() {
     var request = AuthDisableRequest.getDefaultInstance();
-    return transport.call(Call.ignoring(Rpc.AUTH_DISABLE, request));
+    return transport.call(Call.withoutResult(Rpc.AUTH_DISABLE, request));
   }
 
   /** Adds a user with a password. */
   public CompletableFuture<Void> addUser(String name, String password) {
     var request = AuthUserAddRequest.newBuilder().setName(name).setPassword(password).build();
-    return transport.call(Call.ignoring(Rpc.USER_ADD, request));
+    return transport.call(Call.withoutResult(Rpc.USER_ADD, request));
   }
 
   /** Adds a user who authenticates with the common name of a client certificate. */
@@ -68,7 +68,7 @@ public final class Auth {
             .setName(name)
             .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
             .build();
-    return transport.call(Call.ignoring(Rpc.USER_ADD, request));
+    return transport.call(Call.withoutResult(Rpc.USER_ADD, request));
   }
 
   /**
@@ -77,13 +77,13 @@ public final class Auth {
   public CompletableFuture<Void> changePassword(String name, String password) {
     var request =
         AuthUserChangePasswordRequest.newBuilder().setName(name).setPassword(password).build();
-    return transport.call(Call.ignoring(Rpc.USER_CHANGE_PASSWORD, request));
+    return transport.call(Call.withoutResult(Rpc.USER_CHANGE_PASSWORD, request));
   }
 
   /** Deletes a user. */
   public CompletableFuture<Void> deleteUser(String name) {
     var request = AuthUserDeleteRequest.newBuilder().setName(name).build();
-    return transport.call(Call.ignoring(Rpc.USER_DELETE, request));
+    return transport.call(Call.withoutResult(Rpc.USER_DELETE, request));
   }
 
   /** Returns the names of all users. */
@@ -103,25 +103,25 @@ public final class Auth {
   /** Grants a role to a user. */
   public CompletableFuture<Void> grantRole(String user, String role) {
     var request = AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
-    return transport.call(Call.ignoring(Rpc.USER_GRANT_ROLE, request));
+    return transport.call(Call.withoutResult(Rpc.USER_GRANT_ROLE, request));
   }
 
   /** Revokes a role from a user. */
   public CompletableFuture<Void> revokeRole(String user, String role) {
     var request = AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role).build();
-    return transport.call(Call.ignoring(Rpc.USER_REVOKE_ROLE, request));
+    return transport.call(Call.withoutResult(Rpc.USER_REVOKE_ROLE, request));
   }
 
   /** Adds a role with no permissions. */
   public CompletableFuture<Void> addRole(String name) {
     var request = AuthRoleAddRequest.newBuilder().setName(name).build();
-    return transport.call(Call.ignoring(Rpc.ROLE_ADD, request));
+    return transport.call(Call.withoutResult(Rpc.ROLE_ADD, request));
   }
 
   /** Deletes a role and revokes it from its users. */
   public CompletableFuture<Void> deleteRole(String name) {
     var request = AuthRoleDeleteRequest.newBuilder().setRole(name).build();
-    return transport.call(Call.ignoring(Rpc.ROLE_DELETE, request));
+    return transport.call(Call.withoutResult(Rpc.ROLE_DELETE, request));
   }
 
   /** Returns the names of all roles. */
@@ -148,7 +148,7 @@ public final class Auth {
             .setName(role)
             .setPerm(permission.proto())
             .build();
-    return transport.call(Call.ignoring(Rpc.ROLE_GRANT_PERMISSION, request));
+    return transport.call(Call.withoutResult(Rpc.ROLE_GRANT_PERMISSION, request));
   }
 
   /** Revokes a role's permission for exactly these keys. */
@@ -159,6 +159,6 @@ public final class Auth {
             .setKey(keys.start)
             .setRangeEnd(keys.end)
             .build();
-    return transport.call(Call.ignoring(Rpc.ROLE_REVOKE_PERMISSION, request));
+    return transport.call(Call.withoutResult(Rpc.ROLE_REVOKE_PERMISSION, request));
   }
 }

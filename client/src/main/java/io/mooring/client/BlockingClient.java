@@ -1,7 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.client.MooringException.Reason;
-import io.mooring.client.internal.Loop;
+import io.mooring.client.internal.ClientLoop;
 import io.mooring.client.internal.Pager;
 import io.mooring.client.internal.Transport;
 import java.time.Duration;
@@ -50,7 +50,7 @@ public final class BlockingClient {
    */
   public static <T> T await(CompletableFuture<T> future) {
     if (!future.isDone()) {
-      Loop.checkMayBlock();
+      ClientLoop.checkMayBlock();
     }
     try {
       return future.get();
@@ -159,7 +159,7 @@ public final class BlockingClient {
           @Override
           public boolean hasNext() {
             while (!page.hasNext() && (reading != null || pager.hasNext())) {
-              Loop.checkMayBlock();
+              ClientLoop.checkMayBlock();
               if (reading == null || reading.isCompletedExceptionally()) {
                 reading = pager.next();
               }
@@ -189,12 +189,12 @@ public final class BlockingClient {
 
   /** Reads the {@linkplain MooringClient#history(String, int) versions of a key}, newest first. */
   public List<KeyValue> history(Bytes key, int limit) {
-    return request(() -> client.history(key, limit));
+    return awaitCancelable(() -> client.history(key, limit));
   }
 
   /** {@linkplain MooringClient#compact Discards the history} before a revision. */
   public void compact(long revision) {
-    write(() -> client.compact(revision));
+    awaitWrite(() -> client.compact(revision));
   }
 
   /**
@@ -202,7 +202,7 @@ public final class BlockingClient {
    * ready}. If the wait fails, the watch is closed.
    */
   public Watcher watch(Watch watch, WatchListener listener) {
-    Loop.checkMayBlock();
+    ClientLoop.checkMayBlock();
     Watcher watcher = client.watch(watch, listener);
     awaitOrClose(watcher.ready(), watcher::close);
     return watcher;
@@ -213,7 +213,7 @@ public final class BlockingClient {
    * PrefixCache#ready ready}. If the wait fails, the cache is closed.
    */
   public <T> PrefixCache<T> cache(String prefix, Codec<T> codec) {
-    Loop.checkMayBlock();
+    ClientLoop.checkMayBlock();
     PrefixCache<T> cache = client.cache(prefix, codec);
     awaitOrClose(cache.ready(), cache::close);
     return cache;
@@ -221,7 +221,7 @@ public final class BlockingClient {
 
   /** Returns the {@linkplain MooringClient#session shared session}. */
   public Session session() {
-    return request(client::session);
+    return awaitCancelable(client::session);
   }
 
   /**
@@ -229,14 +229,14 @@ public final class BlockingClient {
    * session is left open.
    */
   public Session openSession(Duration ttl) {
-    return request(() -> client.openSession(ttl));
+    return awaitCancelable(() -> client.openSession(ttl));
   }
 
   /**
    * {@linkplain DistributedLock#acquire Waits for a permit}. An interrupt withdraws the request.
    */
   public Hold acquire(DistributedLock lock) {
-    return request(lock::acquire);
+    return awaitCancelable(lock::acquire);
   }
 
   /**
@@ -244,7 +244,7 @@ public final class BlockingClient {
    * withdraws the request.
    */
   public Optional<Hold> tryAcquire(DistributedLock lock, Duration wait) {
-    return request(() -> lock.tryAcquire(wait));
+    return awaitCancelable(() -> lock.tryAcquire(wait));
   }
 
   /**
@@ -252,24 +252,24 @@ public final class BlockingClient {
    * candidate. To campaign again whenever leadership is lost, use {@link Election#whileLeading}.
    */
   public Hold campaign(Election election, String value) {
-    return request(() -> election.campaign(value));
+    return awaitCancelable(() -> election.campaign(value));
   }
 
   /** {@linkplain Election#proclaim Updates the leader's value} without a new election. */
   public PutResult proclaim(Election election, Hold leadership, String value) {
-    return write(() -> election.proclaim(leadership, value));
+    return awaitWrite(() -> election.proclaim(leadership, value));
   }
 
   /** Returns the leader of an election, or empty if there are no candidates. */
   public Optional<KeyValue> leader(Election election) {
-    return request(election::leader);
+    return awaitCancelable(election::leader);
   }
 
   /**
    * {@linkplain Registry#register Registers an instance}. An interrupt withdraws the registration.
    */
   public Registration register(ServiceInstance instance) {
-    return request(() -> client.registry().register(instance));
+    return awaitCancelable(() -> client.registry().register(instance));
   }
 
   /**
@@ -277,7 +277,7 @@ public final class BlockingClient {
    * does not cancel the update.
    */
   public void update(Registration registration, ServiceInstance instance) {
-    write(() -> registration.update(instance));
+    awaitWrite(() -> registration.update(instance));
   }
 
   /**
@@ -285,7 +285,7 @@ public final class BlockingClient {
    * but does not cancel the change.
    */
   public void setStatus(Registration registration, ServiceInstance.Status status) {
-    write(() -> registration.setStatus(status));
+    awaitWrite(() -> registration.setStatus(status));
   }
 
   /**
@@ -301,7 +301,7 @@ public final class BlockingClient {
    * listener}.
    */
   public Discovery discover(String name, Consumer<List<ServiceInstance>> listener) {
-    Loop.checkMayBlock();
+    ClientLoop.checkMayBlock();
     Discovery discovery = client.registry().discover(name, listener);
     awaitOrClose(discovery.ready(), discovery::close);
     return discovery;
@@ -309,21 +309,21 @@ public final class BlockingClient {
 
   /** Reads the {@linkplain Registry#services names of all services}. */
   public List<String> services() {
-    return request(client.registry()::services);
+    return awaitCancelable(client.registry()::services);
   }
 
   /** Reads the {@linkplain Registry#instances instances of a service}, regardless of status. */
   public List<ServiceInstance> instances(String name) {
-    return request(() -> client.registry().instances(name));
+    return awaitCancelable(() -> client.registry().instances(name));
   }
 
   private static <R> R run(Op<R> op, Supplier<CompletableFuture<R>> call) {
-    return op.isReadOnly() ? request(call) : write(call);
+    return op.isReadOnly() ? awaitCancelable(call) : awaitWrite(call);
   }
 
   /** Makes a call that has no lasting effect if it is canceled. */
-  private static <T> T request(Supplier<CompletableFuture<T>> call) {
-    Loop.checkMayBlock();
+  private static <T> T awaitCancelable(Supplier<CompletableFuture<T>> call) {
+    ClientLoop.checkMayBlock();
     CompletableFuture<T> future = call.get();
     try {
       return await(future);
@@ -336,8 +336,8 @@ public final class BlockingClient {
     }
   }
 
-  private static <T> T write(Supplier<CompletableFuture<T>> call) {
-    Loop.checkMayBlock();
+  private static <T> T awaitWrite(Supplier<CompletableFuture<T>> call) {
+    ClientLoop.checkMayBlock();
     CompletableFuture<T> future = call.get();
     try {
       return await(future);

@@ -2,7 +2,7 @@ package io.mooring.client;
 
 import io.mooring.api.util.Threads;
 import io.mooring.client.MooringException.Reason;
-import io.mooring.client.internal.Loop;
+import io.mooring.client.internal.ClientLoop;
 import io.mooring.client.internal.Transport;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.CompletableFuture;
@@ -48,7 +48,7 @@ public final class Candidate implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Candidate.class.getName());
 
   private final Transport transport;
-  private final Steps steps;
+  private final StepExecutor steps;
   private final String name;
   private final Supplier<Claim> claims;
   private final Task task;
@@ -66,11 +66,11 @@ public final class Candidate implements AutoCloseable {
 
   Candidate(Transport transport, String name, Supplier<Claim> claims, Task task) {
     this.transport = transport;
-    this.steps = new Steps(transport);
+    this.steps = new StepExecutor(transport);
     this.name = name;
     this.claims = claims;
     this.task = task;
-    steps.run(this::stand);
+    steps.run(this::campaign);
   }
 
   /**
@@ -105,11 +105,11 @@ public final class Candidate implements AutoCloseable {
   public void close() {
     CompletableFuture<Void> closing = closeAsync();
     if (!Thread.currentThread().equals(runner)) {
-      Loop.awaitClosed(closing);
+      ClientLoop.awaitClosed(closing);
     }
   }
 
-  private void stand() {
+  private void campaign() {
     if (!closed) {
       Claim next = claims.get();
       claim = next;
@@ -130,11 +130,11 @@ public final class Candidate implements AutoCloseable {
   private void campaignFailed(Claim failed, MooringException error) {
     if (closed || error.reason() == Reason.CLOSED) {
       resign(failed, null);
-    } else if (Steps.isTransient(error)
+    } else if (StepExecutor.isTransient(error)
         || error.reason() == Reason.NO_SPACE
         || (error.reason() == Reason.SESSION_LOST && !failed.isOnEndedSession())) {
       if (error.reason() != lastFailure) {
-        Steps.warn("cannot campaign in election " + name + "; retrying", error);
+        StepExecutor.warn("cannot campaign in election " + name + "; retrying", error);
       }
       lastFailure = error.reason();
       resign(failed, null);
@@ -190,7 +190,7 @@ public final class Candidate implements AutoCloseable {
           } else if (closed || transport.isClosing()) {
             ended.complete(null);
           } else {
-            steps.retry(this::stand);
+            steps.retry(this::campaign);
           }
         },
         ended::completeExceptionally);

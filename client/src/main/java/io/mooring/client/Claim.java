@@ -58,7 +58,7 @@ final class Claim {
    * The extra time that a timed-out request may take to delete its key before it reports the
    * timeout.
    */
-  private static final long DELETE_PATIENCE_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long DELETE_GRACE_NS = TimeUnit.SECONDS.toNanos(1);
 
   private enum State {
     PREPARING,
@@ -77,13 +77,13 @@ final class Claim {
   }
 
   private final MooringClient client;
-  private final Steps steps;
+  private final StepExecutor steps;
 
   /**
    * The caller's session, or null to use the shared session, which is replaced if it ends before
    * the key exists.
    */
-  private final @Nullable Session given;
+  private final @Nullable Session explicitSession;
 
   private final String prefix;
   private final int permits;
@@ -107,15 +107,20 @@ final class Claim {
   private String key = "";
   private long token;
   private boolean joinMayArriveLate;
-  private boolean outOfTime;
+  private boolean timedOut;
   private boolean ownKeyExists;
-  private Steps.@Nullable Watching ownKey;
-  private Steps.@Nullable Watching keysAhead;
+  private StepExecutor.@Nullable StepWatch ownKey;
+  private StepExecutor.@Nullable StepWatch keysAhead;
 
-  Claim(MooringClient client, @Nullable Session given, String name, int permits, String value) {
+  Claim(
+      MooringClient client,
+      @Nullable Session explicitSession,
+      String name,
+      int permits,
+      String value) {
     this.client = client;
-    this.steps = new Steps(client.transport());
-    this.given = given;
+    this.steps = new StepExecutor(client.transport());
+    this.explicitSession = explicitSession;
     this.prefix = name + "/";
     this.permits = permits;
     this.value = value;
@@ -146,8 +151,8 @@ final class Claim {
   CompletableFuture<Optional<Hold>> await(Duration wait) {
     long waitNs = TimeUnit.NANOSECONDS.convert(wait);
     long limitNs = Math.max(waitNs, client.transport().timeout().toNanos());
-    steps.after(waitNs, outcome, this::waitRanOut);
-    steps.after(limitNs, outcome, this::answerIsOverdue);
+    steps.after(waitNs, outcome, this::onWaitTimeout);
+    steps.after(limitNs, outcome, this::onResponseTimeout);
     return start(Function.identity());
   }
 
@@ -165,7 +170,7 @@ final class Claim {
    * succeed.
    */
   boolean isOnEndedSession() {
-    return given != null && given.state().isFinal();
+    return explicitSession != null && explicitSession.state().isFinal();
   }
 
   /** Tells the owner that the hold has ended, but keeps the key until {@link #release}. */
@@ -190,7 +195,9 @@ final class Claim {
 
   private <T> CompletableFuture<T> start(Function<Optional<Hold>, T> convert) {
     steps.then(
-        given != null ? CompletableFuture.completedFuture(given) : client.session(),
+        explicitSession != null
+            ? CompletableFuture.completedFuture(explicitSession)
+            : client.session(),
         this::begin,
         this::fail);
     return steps.handOver(outcome.thenApply(convert), this::abandon);
@@ -210,33 +217,33 @@ final class Claim {
     if (state != State.PREPARING) {
       return;
     }
-    Get newest = youngest(Get.prefix(prefix), permits + 1L);
+    Get newest = newestKeys(Get.prefix(prefix), permits + 1L);
     Get own = Get.key(key).keysOnly();
     Put put = Put.of(key, value).withLease(on.leaseId());
     Txn join = Txn.when(Compare.absent(key)).then(put, newest).otherwise(own);
     state = State.JOINING;
     steps.then(
-        client.transport().call(join.call().impatient().onBehalfOf(ended)),
+        client.transport().call(join.call().failIfUnresponsive().onBehalfOf(ended)),
         done -> {
-          if (!joinReturned(State.QUEUED)) {
+          if (!advanceAfterJoin(State.QUEUED)) {
             return;
           }
           if (done.succeeded()) {
             List<KeyValue> keys = done.result(newest).keyValues();
             joined(done.revision());
-            decide(keys.subList(1, keys.size()), done.revision());
+            grantOrWait(keys.subList(1, keys.size()), done.revision());
           } else {
             joined(done.result(own).first().orElseThrow().createRevision());
-            look();
+            checkPosition();
           }
         },
         error -> {
           joinMayArriveLate |= error.reason() == Reason.OUTCOME_UNKNOWN;
-          if (!joinReturned(State.PREPARING)) {
+          if (!advanceAfterJoin(State.PREPARING)) {
             return;
           }
           if (error.reason() == Reason.NOT_FOUND) {
-            leaseIsGone(on);
+            onLeaseNotFound(on);
           } else {
             retryOrFail(error, () -> join(on));
           }
@@ -244,9 +251,9 @@ final class Claim {
   }
 
   /** Handles a join that found the lease missing before any renewal noticed. */
-  private void leaseIsGone(Session on) {
+  private void onLeaseNotFound(Session on) {
     on.markLost();
-    if (given == null) {
+    if (explicitSession == null) {
       on.removeListener(sessionListener);
       session = null;
       joinMayArriveLate = false;
@@ -260,7 +267,7 @@ final class Claim {
    * Moves to {@code next} unless the claim has left in the meantime. Returns whether the claim is
    * still active.
    */
-  private boolean joinReturned(State next) {
+  private boolean advanceAfterJoin(State next) {
     if (state == State.WITHDRAWING) {
       end();
       return false;
@@ -301,33 +308,33 @@ final class Claim {
       ownKeyExists = event.keyValue().createRevision() == token;
     }
     if (!ownKeyExists) {
-      keyIsGone();
+      onKeyDeleted();
     }
   }
 
   /** Reads the keys immediately ahead in the queue, provided that this claim's key still exists. */
-  private void look() {
+  private void checkPosition() {
     if (state != State.QUEUED) {
       return;
     }
-    Get ahead = youngest(Get.prefix(prefix).createdBetween(0, token - 1), permits);
+    Get ahead = newestKeys(Get.prefix(prefix).createdBetween(0, token - 1), permits);
     steps.then(
         client.execute(Txn.when(Compare.createRevision(key).isEqualTo(token)).then(ahead)),
         done -> {
           if (done.succeeded()) {
-            decide(done.result(ahead).keyValues(), done.revision());
+            grantOrWait(done.result(ahead).keyValues(), done.revision());
           } else {
-            keyIsGone();
+            onKeyDeleted();
           }
         },
-        error -> retryOrFail(error, this::look));
+        error -> retryOrFail(error, this::checkPosition));
   }
 
-  private static Get youngest(Get keys, long count) {
+  private static Get newestKeys(Get keys, long count) {
     return keys.descending(Get.Sort.CREATE_REVISION).limit(count).keysOnly();
   }
 
-  private void decide(List<KeyValue> ahead, long revision) {
+  private void grantOrWait(List<KeyValue> ahead, long revision) {
     checkSession();
     if (state != State.QUEUED) {
       return;
@@ -335,7 +342,7 @@ final class Claim {
     if (ahead.size() < permits) {
       state = State.HELD;
       outcome.complete(Optional.of(new Hold(client, this, key, token)));
-    } else if (outOfTime) {
+    } else if (timedOut) {
       giveUp();
     } else {
       awaitDelete(ahead, revision);
@@ -364,26 +371,26 @@ final class Claim {
             });
     // If the watch never starts, poll instead. A claim that missed its turn would block everyone
     // behind it.
-    keysAhead.unlessStarted(this::wake);
+    keysAhead.onStartTimeout(this::wake);
   }
 
   private void wake() {
     if (keysAhead != null) {
       keysAhead.close();
     }
-    look();
+    checkPosition();
   }
 
-  private void waitRanOut() {
-    outOfTime = true;
+  private void onWaitTimeout() {
+    timedOut = true;
     // A claim always gets one attempt, so don't give up before the first response.
     if (state == State.QUEUED && keysAhead != null) {
       giveUp();
     }
   }
 
-  private void answerIsOverdue() {
-    waitRanOut();
+  private void onResponseTimeout() {
+    onWaitTimeout();
     if (state != State.HELD && !state.hasLeft()) {
       fail(
           new MooringException(
@@ -398,7 +405,7 @@ final class Claim {
   private void giveUp() {
     leave();
     steps.then(left, done -> outcome.complete(Optional.empty()), outcome::completeExceptionally);
-    steps.after(DELETE_PATIENCE_NS, outcome, () -> outcome.complete(Optional.empty()));
+    steps.after(DELETE_GRACE_NS, outcome, () -> outcome.complete(Optional.empty()));
   }
 
   private void sessionChanged(Session.State now) {
@@ -417,12 +424,12 @@ final class Claim {
     }
   }
 
-  private void keyIsGone() {
+  private void onKeyDeleted() {
     fail(new MooringException(Reason.SESSION_LOST, key + " was deleted or its lease expired"));
   }
 
   private void retryOrFail(MooringException error, Runnable again) {
-    if (Steps.isTransient(error)) {
+    if (StepExecutor.isTransient(error)) {
       steps.retry(again);
     } else {
       fail(error);
@@ -472,20 +479,21 @@ final class Claim {
       return;
     }
     steps.then(
-        client.attempt(Delete.key(key)),
+        client.executeFailIfUnresponsive(Delete.key(key)),
         done -> {
           if (joinMayArriveLate) {
-            client.latePuts().undo(key, on);
+            client.latePuts().deleteIfRecreated(key, on);
           }
           left.complete(null);
         },
         error -> {
-          if (Steps.isTransient(error)) {
+          if (StepExecutor.isTransient(error)) {
             steps.retry(this::delete);
             return;
           }
           if (token != 0 && error.reason() != Reason.CLOSED) {
-            Steps.warn("cannot delete " + key + "; it will remain until its session ends", error);
+            StepExecutor.warn(
+                "cannot delete " + key + "; it will remain until its session ends", error);
           }
           left.complete(null);
         });

@@ -1,8 +1,8 @@
 package io.mooring.client;
 
+import io.mooring.client.internal.ClientSettings;
 import io.mooring.client.internal.Endpoint;
 import io.mooring.client.internal.NamespaceKeys;
-import io.mooring.client.internal.Settings;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Arrays;
@@ -17,7 +17,7 @@ import java.util.concurrent.Executor;
  */
 public final class ClientBuilder {
 
-  final Settings settings = new Settings();
+  final ClientSettings settings = new ClientSettings();
 
   ClientBuilder() {}
 
@@ -62,7 +62,7 @@ public final class ClientBuilder {
 
   /** Sets the timeout for a call, including all of its retries. The default is 10 s. */
   public ClientBuilder timeout(Duration timeout) {
-    settings.timeoutNs = Settings.nanos("the timeout", timeout);
+    settings.timeoutNs = ClientSettings.nanos("the timeout", timeout);
     return this;
   }
 
@@ -72,7 +72,7 @@ public final class ClientBuilder {
    * default is 2 s.
    */
   public ClientBuilder failoverTimeout(Duration timeout) {
-    settings.failoverNs = Settings.nanos("the failover timeout", timeout);
+    settings.failoverNs = ClientSettings.nanos("the failover timeout", timeout);
     return this;
   }
 
@@ -112,7 +112,7 @@ public final class ClientBuilder {
    * s.
    */
   public ClientBuilder sessionTtl(Duration ttl) {
-    settings.sessionTtlSeconds = Settings.seconds("the session TTL", ttl);
+    settings.sessionTtlSeconds = ClientSettings.seconds("the session TTL", ttl);
     return this;
   }
 

@@ -67,14 +67,14 @@ public final class Cluster {
    */
   public CompletableFuture<Void> promote(long memberId) {
     return transport.call(
-        Call.ignoring(
+        Call.withoutResult(
             Rpc.MEMBER_PROMOTE, MemberPromoteRequest.newBuilder().setID(memberId).build()));
   }
 
   /** Replaces the peer URLs of a member. */
   public CompletableFuture<Void> updateMember(long memberId, List<String> peerUrls) {
     return transport.call(
-        Call.ignoring(
+        Call.withoutResult(
             Rpc.MEMBER_UPDATE,
             MemberUpdateRequest.newBuilder().setID(memberId).addAllPeerURLs(peerUrls).build()));
   }
@@ -82,7 +82,8 @@ public final class Cluster {
   /** Removes a member, which then stops. */
   public CompletableFuture<Void> removeMember(long memberId) {
     return transport.call(
-        Call.ignoring(Rpc.MEMBER_REMOVE, MemberRemoveRequest.newBuilder().setID(memberId).build()));
+        Call.withoutResult(
+            Rpc.MEMBER_REMOVE, MemberRemoveRequest.newBuilder().setID(memberId).build()));
   }
 
   /**
@@ -91,7 +92,7 @@ public final class Cluster {
    */
   public CompletableFuture<Void> moveLeader(String leaderEndpoint, long toMemberId) {
     MoveLeaderRequest request = MoveLeaderRequest.newBuilder().setTargetID(toMemberId).build();
-    return transport.call(Call.ignoring(Rpc.MOVE_LEADER, request).at(leaderEndpoint));
+    return transport.call(Call.withoutResult(Rpc.MOVE_LEADER, request).at(leaderEndpoint));
   }
 
   /** Returns the status of the member that the client is connected to. */
@@ -111,7 +112,7 @@ public final class Cluster {
   /** Makes one member return unused space to the file system, which can take minutes. */
   public CompletableFuture<Void> defragment(String endpoint, Duration timeout) {
     return transport.call(
-        Call.ignoring(Rpc.DEFRAGMENT, DefragmentRequest.getDefaultInstance())
+        Call.withoutResult(Rpc.DEFRAGMENT, DefragmentRequest.getDefaultInstance())
             .at(endpoint)
             .timeout(timeout));
   }
@@ -133,7 +134,7 @@ public final class Cluster {
             .setMemberID(alarm.memberId())
             .setAlarmValue(alarm.proto.getAlarmValue())
             .build();
-    return transport.call(Call.ignoring(Rpc.ALARM, request));
+    return transport.call(Call.withoutResult(Rpc.ALARM, request));
   }
 
   /**

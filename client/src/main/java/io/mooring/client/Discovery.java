@@ -1,9 +1,9 @@
 package io.mooring.client;
 
 import io.mooring.client.MooringException.Reason;
-import io.mooring.client.RegistryFormat.Stored;
-import io.mooring.client.internal.ControlValue;
+import io.mooring.client.RegistryFormat.StoredInstance;
 import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.client.internal.OverrideValue;
 import io.mooring.client.internal.Transport;
 import java.util.HashMap;
 import java.util.List;
@@ -56,11 +56,11 @@ public final class Discovery implements AutoCloseable {
 
   // Guarded by updates. The maps are keyed by instance ID.
   private final Map<String, Entry> entries = new TreeMap<>();
-  private final Map<String, ControlValue> overrides = new HashMap<>();
+  private final Map<String, OverrideValue> overrides = new HashMap<>();
   private boolean awaitingOverrides;
   private boolean warnedOfOverrides;
 
-  private record Entry(Stored stored, ServiceInstance effective) {}
+  private record Entry(StoredInstance stored, ServiceInstance effective) {}
 
   /** Null until the first list arrives. */
   private volatile @Nullable List<ServiceInstance> instances;
@@ -158,12 +158,12 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
-  private Watcher watch(@Nullable Steps retries) {
-    Follower follower = new Follower(retries);
+  private Watcher watch(@Nullable StepExecutor retries) {
+    InstanceListener follower = new InstanceListener(retries);
     return client.watch(Watch.prefix(follower.prefix).withListing(), follower);
   }
 
-  private void watchAgain(Steps retries) {
+  private void watchAgain(StepExecutor retries) {
     lock.lock();
     try {
       if (!ended.isDone()) {
@@ -178,7 +178,7 @@ public final class Discovery implements AutoCloseable {
     lock.lock();
     try {
       if (!ended.isDone()) {
-        OverridesFollower follower = new OverridesFollower();
+        OverrideListener follower = new OverrideListener();
         overridesWatcher = client.watch(Watch.prefix(follower.prefix).withListing(), follower);
       }
     } finally {
@@ -215,18 +215,18 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
-  private Entry entry(Stored stored) {
-    return new Entry(stored, stored.under(overrides.get(stored.instance().id())));
+  private Entry entry(StoredInstance stored) {
+    return new Entry(stored, stored.withOverride(overrides.get(stored.instance().id())));
   }
 
-  private final class Follower implements WatchListener {
+  private final class InstanceListener implements WatchListener {
     final String prefix = NamespaceKeys.prefix(client.namespace().serving(), name);
     private boolean first = true;
 
     /** Tracks the backoff across consecutive rejected watches. */
-    private @Nullable Steps retries;
+    private @Nullable StepExecutor retries;
 
-    Follower(@Nullable Steps retries) {
+    InstanceListener(@Nullable StepExecutor retries) {
       this.retries = retries;
     }
 
@@ -251,7 +251,7 @@ public final class Discovery implements AutoCloseable {
       }
     }
 
-    private void add(String id, Stored stored) {
+    private void add(String id, StoredInstance stored) {
       entries.put(id, entry(stored));
       if (stored.foreign() != null && overridesWatcher == null) {
         awaitingOverrides = true; // a drained instance must not be listed even briefly
@@ -267,15 +267,15 @@ public final class Discovery implements AutoCloseable {
         return;
       }
       if (retries == null) {
-        Steps.warn("cannot watch service " + name + "; retrying", error);
+        StepExecutor.warn("cannot watch service " + name + "; retrying", error);
       }
-      Steps pace = retries != null ? retries : new Steps(client.transport());
+      StepExecutor pace = retries != null ? retries : new StepExecutor(client.transport());
       pace.retry(() -> watchAgain(pace));
     }
   }
 
-  private final class OverridesFollower implements WatchListener {
-    final String prefix = NamespaceKeys.prefix(client.namespace().control(), name);
+  private final class OverrideListener implements WatchListener {
+    final String prefix = NamespaceKeys.prefix(client.namespace().overrides(), name);
     private boolean first = true;
 
     @Override
@@ -291,7 +291,7 @@ public final class Discovery implements AutoCloseable {
       for (WatchEvent event : events) {
         String id = event.key().toString().substring(prefix.length());
         if (event.type() == WatchEvent.Type.PUT) {
-          overrides.put(id, ControlValue.parseOrNone(event.keyValue().value().toString()));
+          overrides.put(id, OverrideValue.parseOrNone(event.keyValue().value().toString()));
         } else {
           overrides.remove(id);
         }
@@ -320,7 +320,7 @@ public final class Discovery implements AutoCloseable {
       }
       if (!warnedOfOverrides) {
         warnedOfOverrides = true;
-        Steps.warn(
+        StepExecutor.warn(
             "drains and weights will not apply to other frameworks' instances of %s: cannot read %s"
                 .formatted(name, prefix),
             error);

@@ -1,7 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.client.MooringException.Reason;
-import io.mooring.client.internal.Loop;
+import io.mooring.client.internal.ClientLoop;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -91,7 +91,7 @@ public final class Hold implements AutoCloseable {
    */
   @Override
   public void close() {
-    Loop.awaitClosed(closeAsync());
+    ClientLoop.awaitClosed(closeAsync());
   }
 
   @Override

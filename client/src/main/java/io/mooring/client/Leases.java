@@ -5,9 +5,9 @@ import io.mooring.api.etcdserverpb.LeaseStatus;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.mooring.client.internal.Call;
+import io.mooring.client.internal.ClientSettings;
 import io.mooring.client.internal.LeaseKeeper;
 import io.mooring.client.internal.Rpc;
-import io.mooring.client.internal.Settings;
 import io.mooring.client.internal.Transport;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class Leases {
     return transport.start(
         caller ->
             keeper
-                .grant(Settings.seconds("the TTL", ttl), caller)
+                .grant(ClientSettings.seconds("the TTL", ttl), caller)
                 .thenApply(it -> new Lease(it.id(), it.ttlSeconds(), it.ttlSeconds(), List.of())));
   }
 

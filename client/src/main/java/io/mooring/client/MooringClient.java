@@ -3,14 +3,14 @@ package io.mooring.client;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.client.internal.Call;
+import io.mooring.client.internal.ClientSettings;
 import io.mooring.client.internal.ExactlyOnce;
 import io.mooring.client.internal.LeaseKeeper;
 import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.client.internal.Rpc;
-import io.mooring.client.internal.Settings;
 import io.mooring.client.internal.Subscription;
 import io.mooring.client.internal.Transport;
-import io.mooring.client.internal.Watches;
+import io.mooring.client.internal.WatchMultiplexer;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Collection;
@@ -39,22 +39,23 @@ import java.util.function.Function;
 public final class MooringClient implements AutoCloseable {
 
   private final Transport transport;
-  private final Watches watches;
+  private final WatchMultiplexer watches;
   private final LeaseKeeper keeper;
   private final ExactlyOnce exactlyOnce;
-  private final LatePuts latePuts;
+  private final LatePutCleaner latePuts;
   private final Registry registry;
   private final NamespaceKeys namespace;
   private final AtomicReference<Session> shared = new AtomicReference<>();
 
-  MooringClient(Settings settings) {
+  MooringClient(ClientSettings settings) {
     namespace = settings.namespace;
     transport = new Transport(settings);
-    watches = new Watches(transport);
+    watches = new WatchMultiplexer(transport);
     keeper = new LeaseKeeper(transport);
     exactlyOnce = new ExactlyOnce(transport, keeper);
-    latePuts = new LatePuts(this);
-    registry = new Registry(this, new Registrar(this, keeper, settings.sessionTtlSeconds));
+    latePuts = new LatePutCleaner(this);
+    registry =
+        new Registry(this, new RegistrationManager(this, keeper, settings.sessionTtlSeconds));
   }
 
   /**
@@ -158,8 +159,8 @@ public final class MooringClient implements AutoCloseable {
    * Executes a write that the caller retries itself, so it fails early instead of waiting for an
    * unresponsive member.
    */
-  <R> CompletableFuture<R> attempt(Op<R> op) {
-    return transport.call(op.call().impatient());
+  <R> CompletableFuture<R> executeFailIfUnresponsive(Op<R> op) {
+    return transport.call(op.call().failIfUnresponsive());
   }
 
   /**
@@ -186,7 +187,8 @@ public final class MooringClient implements AutoCloseable {
   public <R> CompletableFuture<R> executeOnce(Op<R> op, Duration timeout) {
     return op.isReadOnly()
         ? execute(op, timeout)
-        : exactlyOnce.execute(op.request(), Settings.nanos("the timeout", timeout), op::result);
+        : exactlyOnce.execute(
+            op.request(), ClientSettings.nanos("the timeout", timeout), op::result);
   }
 
   /**
@@ -213,7 +215,7 @@ public final class MooringClient implements AutoCloseable {
 
   /** Reads the {@linkplain #history(String, int) versions of a key}, newest first. */
   public CompletableFuture<List<KeyValue>> history(Bytes key, int limit) {
-    return History.read(transport, key, limit);
+    return KeyHistoryReader.read(transport, key, limit);
   }
 
   /**
@@ -223,7 +225,8 @@ public final class MooringClient implements AutoCloseable {
   public CompletableFuture<Void> compact(long revision) {
     Op.checkPositive("the revision", revision);
     return transport.call(
-        Call.ignoring(Rpc.COMPACT, CompactionRequest.newBuilder().setRevision(revision).build()));
+        Call.withoutResult(
+            Rpc.COMPACT, CompactionRequest.newBuilder().setRevision(revision).build()));
   }
 
   /**
@@ -281,7 +284,7 @@ public final class MooringClient implements AutoCloseable {
    */
   public CompletableFuture<Session> openSession(Duration ttl) {
     CompletableFuture<Session> opened =
-        keeper.open(Settings.seconds("the TTL", ttl)).thenApply(Session::new);
+        keeper.open(ClientSettings.seconds("the TTL", ttl)).thenApply(Session::new);
     CompletableFuture<Session> published = transport.publish(opened);
     // If the future was canceled or timed out, the caller has no way to close the session.
     var unused =
@@ -367,7 +370,7 @@ public final class MooringClient implements AutoCloseable {
     return namespace;
   }
 
-  LatePuts latePuts() {
+  LatePutCleaner latePuts() {
     return latePuts;
   }
 

@@ -1,6 +1,6 @@
 package io.mooring.client;
 
-import io.mooring.client.internal.Mailbox;
+import io.mooring.client.internal.CallbackMailbox;
 import io.mooring.client.internal.Transport;
 import java.util.Collections;
 import java.util.List;
@@ -186,7 +186,7 @@ public final class PrefixCache<T> implements AutoCloseable {
 
   private final class Listener {
     final Consumer<? super SortedMap<String, T>> consumer;
-    final Mailbox mailbox = transport.newMailbox();
+    final CallbackMailbox mailbox = transport.newMailbox();
     final AtomicBoolean signalled = new AtomicBoolean();
 
     Listener(Consumer<? super SortedMap<String, T>> consumer) {

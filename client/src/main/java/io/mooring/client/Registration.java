@@ -1,6 +1,6 @@
 package io.mooring.client;
 
-import io.mooring.client.internal.Loop;
+import io.mooring.client.internal.ClientLoop;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
@@ -11,13 +11,14 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class Registration implements AutoCloseable {
 
-  private final Registrar registrar;
-  private final Publication publication;
+  private final RegistrationManager registrar;
+  private final InstancePublisher publication;
   private final String name;
   private final String id;
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
-  Registration(Registrar registrar, Publication publication, ServiceInstance instance) {
+  Registration(
+      RegistrationManager registrar, InstancePublisher publication, ServiceInstance instance) {
     this.registrar = registrar;
     this.publication = publication;
     this.name = instance.name();
@@ -94,6 +95,6 @@ public final class Registration implements AutoCloseable {
    */
   @Override
   public void close() {
-    Loop.awaitClosed(closeAsync());
+    ClientLoop.awaitClosed(closeAsync());
   }
 }

@@ -1,9 +1,9 @@
 package io.mooring.client;
 
 import io.mooring.client.MooringException.Reason;
-import io.mooring.client.RegistryFormat.Stored;
-import io.mooring.client.internal.ControlValue;
+import io.mooring.client.RegistryFormat.StoredInstance;
 import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.client.internal.OverrideValue;
 import io.mooring.client.internal.Transport;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -37,10 +37,10 @@ import java.util.function.Consumer;
 public final class Registry {
 
   private final MooringClient client;
-  private final Registrar registrar;
+  private final RegistrationManager registrar;
   private final NamespaceKeys keys;
 
-  Registry(MooringClient client, Registrar registrar) {
+  Registry(MooringClient client, RegistrationManager registrar) {
     this.client = client;
     this.registrar = registrar;
     this.keys = client.namespace();
@@ -115,7 +115,7 @@ public final class Registry {
                 .callOnLoop(Txn.of(serving, standby).call().onBehalfOf(caller))
                 .thenComposeAsync(
                     done -> {
-                      List<Stored> found = new ArrayList<>();
+                      List<StoredInstance> found = new ArrayList<>();
                       addInstances(keys.serving(), done.result(serving), found);
                       addInstances(keys.standby(), done.result(standby), found);
                       return withOverrides(name, found, caller);
@@ -128,11 +128,11 @@ public final class Registry {
    * read them.
    */
   private CompletableFuture<List<ServiceInstance>> withOverrides(
-      String name, List<Stored> found, CompletableFuture<?> caller) {
+      String name, List<StoredInstance> found, CompletableFuture<?> caller) {
     if (found.stream().allMatch(stored -> stored.foreign() == null)) {
       return CompletableFuture.completedFuture(apply("", List.of(), found));
     }
-    String prefix = NamespaceKeys.prefix(keys.control(), name);
+    String prefix = NamespaceKeys.prefix(keys.overrides(), name);
     return client
         .transport()
         .call(Get.prefix(prefix).call().onBehalfOf(caller))
@@ -147,13 +147,13 @@ public final class Registry {
   }
 
   private static List<ServiceInstance> apply(
-      String prefix, List<KeyValue> overrides, List<Stored> found) {
-    Map<String, ControlValue> byKey = new HashMap<>();
+      String prefix, List<KeyValue> overrides, List<StoredInstance> found) {
+    Map<String, OverrideValue> byKey = new HashMap<>();
     for (KeyValue override : overrides) {
-      byKey.put(override.key().toString(), ControlValue.parseOrNone(override.value().toString()));
+      byKey.put(override.key().toString(), OverrideValue.parseOrNone(override.value().toString()));
     }
     return found.stream()
-        .map(stored -> stored.under(byKey.get(prefix + stored.instance().id())))
+        .map(stored -> stored.withOverride(byKey.get(prefix + stored.instance().id())))
         .sorted(Comparator.comparing(ServiceInstance::id))
         .toList();
   }
@@ -173,7 +173,7 @@ public final class Registry {
     }
   }
 
-  private static void addInstances(String directory, GetResult keys, List<Stored> into) {
+  private static void addInstances(String directory, GetResult keys, List<StoredInstance> into) {
     for (KeyValue found : keys.keyValues()) {
       RegistryFormat.read(directory, found).ifPresent(into::add);
     }

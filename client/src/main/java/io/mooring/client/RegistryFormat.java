@@ -1,9 +1,9 @@
 package io.mooring.client;
 
 import io.mooring.client.ServiceInstance.Status;
-import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.InstanceRecord;
 import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.client.internal.OverrideValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,7 @@ final class RegistryFormat {
   /**
    * Returns the instance's record in its own form; see {@link InstanceRecord}.
    *
-   * @param since see {@link Seniority}
+   * @param since see {@link RegistrationEpoch}
    */
   static InstanceRecord toRecord(ServiceInstance instance, long since) {
     // The check starts out passing, so that the instance is available even if no member probes it.
@@ -84,13 +84,13 @@ final class RegistryFormat {
    * @param foreign its record if another framework wrote it, in which case it does not include
    *     overrides; otherwise null
    */
-  record Stored(ServiceInstance instance, @Nullable InstanceRecord foreign) {
+  record StoredInstance(ServiceInstance instance, @Nullable InstanceRecord foreign) {
 
     /** Returns the instance as callers should see it, with the override applied. */
-    ServiceInstance under(@Nullable ControlValue control) {
+    ServiceInstance withOverride(@Nullable OverrideValue control) {
       return foreign == null || control == null
           ? instance
-          : toInstance(instance.name(), instance.id(), foreign.withControl(control));
+          : toInstance(instance.name(), instance.id(), foreign.withOverride(control));
     }
   }
 
@@ -98,11 +98,11 @@ final class RegistryFormat {
    * Decodes the instance in a key. An invalid key is logged and skipped, so that it cannot hide the
    * valid ones.
    */
-  static Optional<Stored> read(String directory, KeyValue found) {
+  static Optional<StoredInstance> read(String directory, KeyValue found) {
     try {
       return Optional.of(decode(directory, found.key().toString(), found.value().toString()));
     } catch (IllegalArgumentException e) {
-      Steps.warn("skipping invalid registry key " + found.key(), e);
+      StepExecutor.warn("skipping invalid registry key " + found.key(), e);
       return Optional.empty();
     }
   }
@@ -113,7 +113,7 @@ final class RegistryFormat {
    *
    * @throws IllegalArgumentException if the key or value does not describe an instance
    */
-  static Stored decode(String directory, String key, String value) {
+  static StoredInstance decode(String directory, String key, String value) {
     int slash = key.indexOf('/', directory.length());
     if (slash < 0) {
       throw new IllegalArgumentException("the key has no instance ID");
@@ -121,7 +121,7 @@ final class RegistryFormat {
     String name = key.substring(directory.length(), slash);
     boolean serving = directory.endsWith(NamespaceKeys.DEFAULT.serving());
     InstanceRecord record = InstanceRecord.parse(value, serving);
-    return new Stored(
+    return new StoredInstance(
         toInstance(name, key.substring(slash + 1), record),
         record.hasClientLayout() ? null : record);
   }
@@ -136,7 +136,7 @@ final class RegistryFormat {
         withEndpoints(name, record.urls()).id(id).version(record.version());
     for (Map.Entry<String, String> entry : record.metadata().entrySet()) {
       boolean isWeight = entry.getKey().equals(ServiceInstance.WEIGHT);
-      if (!isWeight || ControlValue.parseWeight(entry.getValue()) > 0) {
+      if (!isWeight || OverrideValue.parseWeight(entry.getValue()) > 0) {
         builder.metadata(entry.getKey(), entry.getValue());
       }
     }
@@ -151,17 +151,17 @@ final class RegistryFormat {
   /** Skips unusable endpoints, such as Unix sockets, and keeps the others. */
   private static ServiceInstance.Builder withEndpoints(String name, List<String> urls) {
     ServiceInstance.Builder builder = null;
-    String refusal = "the value has neither \"endpoints\" nor \"Addr\"";
+    String rejection = "the value has neither \"endpoints\" nor \"Addr\"";
     for (String endpoint : urls) {
       String url = Authority.withDefaultPort(endpoint);
       try {
         builder = builder == null ? ServiceInstance.builder(name, url) : builder.endpoint(url);
       } catch (IllegalArgumentException e) {
-        refusal = String.valueOf(e.getMessage());
+        rejection = String.valueOf(e.getMessage());
       }
     }
     if (builder == null) {
-      throw new IllegalArgumentException(refusal);
+      throw new IllegalArgumentException(rejection);
     }
     return builder;
   }

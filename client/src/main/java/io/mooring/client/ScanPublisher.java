@@ -1,7 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.api.etcdserverpb.RangeRequest;
-import io.mooring.client.internal.Mailbox;
+import io.mooring.client.internal.CallbackMailbox;
 import io.mooring.client.internal.Pager;
 import io.mooring.client.internal.Transport;
 import java.util.Collections;
@@ -32,7 +32,7 @@ final class ScanPublisher implements Flow.Publisher<KeyValue> {
 
   /** Delivers all signals to the subscriber through one mailbox. */
   private final class Scan implements Flow.Subscription {
-    final Mailbox mailbox = transport.newMailbox();
+    final CallbackMailbox mailbox = transport.newMailbox();
     final Pager pager = new Pager(transport, request);
     final Flow.Subscriber<? super KeyValue> subscriber;
     final AtomicLong demand = new AtomicLong();

@@ -1,7 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.api.error.Secrets;
-import io.mooring.client.internal.ControlValue;
+import io.mooring.client.internal.OverrideValue;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Duration;
@@ -281,13 +281,13 @@ public final class ServiceInstance {
         parsed = new URI(url);
       } catch (URISyntaxException e) {
         // Not chained: the cause's message contains the whole URL.
-        throw new IllegalArgumentException(e.getReason() + ": " + Secrets.plainPart(url));
+        throw new IllegalArgumentException(e.getReason() + ": " + Secrets.safePrefix(url));
       }
       if (parsed.getScheme() == null || !Authority.of(parsed).isComplete()) {
         throw new IllegalArgumentException(
             "an endpoint needs a scheme, a host name or address, and a port from 1 to 65535,"
                 + " as in http://10.0.0.7:8080: \""
-                + Secrets.plainPart(url)
+                + Secrets.safePrefix(url)
                 + "\"");
       }
       urls.add(url);
@@ -300,7 +300,7 @@ public final class ServiceInstance {
      */
     public Builder metadata(String key, String value) {
       Objects.requireNonNull(value, "value");
-      if (key.equals(WEIGHT) && ControlValue.parseWeight(value) == 0) {
+      if (key.equals(WEIGHT) && OverrideValue.parseWeight(value) == 0) {
         throw new IllegalArgumentException("a weight must be an integer of at least 1");
       }
       metadata.put(key, value);

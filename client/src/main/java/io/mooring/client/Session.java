@@ -1,7 +1,7 @@
 package io.mooring.client;
 
-import io.mooring.client.internal.KeptLease;
-import io.mooring.client.internal.Loop;
+import io.mooring.client.internal.ClientLoop;
+import io.mooring.client.internal.SessionLease;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -36,7 +36,7 @@ public final class Session implements AutoCloseable {
       return this == LOST || this == CLOSED;
     }
 
-    private static State of(KeptLease.State state) {
+    private static State of(SessionLease.State state) {
       return switch (state) {
         case ACTIVE -> ACTIVE;
         case SUSPENDED -> SUSPENDED;
@@ -49,16 +49,16 @@ public final class Session implements AutoCloseable {
   /**
    * A record, so that two wrappers of the same listener are equal and the listener can be removed.
    */
-  private record LeaseListener(Consumer<State> listener) implements Consumer<KeptLease.State> {
+  private record LeaseListener(Consumer<State> listener) implements Consumer<SessionLease.State> {
     @Override
-    public void accept(KeptLease.State state) {
+    public void accept(SessionLease.State state) {
       listener.accept(State.of(state));
     }
   }
 
-  private final KeptLease lease;
+  private final SessionLease lease;
 
-  Session(KeptLease lease) {
+  Session(SessionLease lease) {
     this.lease = lease;
   }
 
@@ -113,7 +113,7 @@ public final class Session implements AutoCloseable {
    */
   @Override
   public void close() {
-    Loop.awaitClosed(closeAsync());
+    ClientLoop.awaitClosed(closeAsync());
   }
 
   /**

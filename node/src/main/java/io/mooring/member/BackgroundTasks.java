@@ -1,8 +1,8 @@
 package io.mooring.member;
 
 import io.mooring.background.ClusterReporter;
-import io.mooring.background.MembershipDangers;
-import io.mooring.background.SampleFile;
+import io.mooring.background.CompactionSampleFile;
+import io.mooring.background.MembershipWarnings;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.Dependents;
@@ -11,7 +11,7 @@ import io.mooring.dialect.Dialect;
 import io.mooring.eventloop.ClientShares;
 import io.mooring.eventloop.Periodic;
 import io.mooring.eventloop.VertxLoop;
-import io.mooring.lease.GuardSettings;
+import io.mooring.lease.ExpiryGuardSettings;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.metrics.StoreMetrics;
@@ -27,20 +27,20 @@ import java.util.function.LongSupplier;
  * have. All run on the {@link LeaseVerticle}'s event loop.
  *
  * <pre>
- *   always          {@link ClusterReporter}   logs leader and membership changes
- *                   {@link ClientShares}      tracks the memory available to clients
- *   while serving   {@link MembershipDangers} warns of missing voters and lingering learners
+ *   always         {@link ClusterReporter}   logs leader and membership changes
+ *                  {@link ClientShares}      tracks the memory available to clients
+ *   while serving  {@link MembershipWarnings} warns of missing voters and lingering learners
  * </pre>
  */
 final class BackgroundTasks implements LeaseVerticle.Tasks {
 
   final VertxLoop loop;
-  final ReplicaTasks ofReplica;
+  final ReplicaTasks replicaTasks;
 
   private final MemberCore core;
   private final OpenedMember opened;
   private final ClusterReporter reporter;
-  private final MembershipDangers dangers;
+  private final MembershipWarnings warnings;
   private final Periodic memoryChecks;
 
   /**
@@ -51,8 +51,9 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
   static LeaseVerticle<BackgroundTasks> verticle(
       MemberCore core, CatalogueReader catalogue, LongSupplier failedCalls) {
     DataDirectory directory = core.opened.storage.directory();
-    SampleFile samples =
-        new SampleFile(directory.revisionSamples(), directory::replace, core.opened.readers);
+    CompactionSampleFile samples =
+        new CompactionSampleFile(
+            directory.revisionSamples(), directory::replace, core.opened.readers);
     List<Dependents.Format> dialects = Dialect.formats(); // scans the class path
     return new LeaseVerticle<>(
         core.opened.fatal,
@@ -64,40 +65,40 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
   }
 
   private BackgroundTasks(
-      MemberCore core, VertxLoop loop, SampleFile samples, LongSupplier failedCalls) {
+      MemberCore core, VertxLoop loop, CompactionSampleFile samples, LongSupplier failedCalls) {
     this.core = core;
     this.opened = core.opened;
     this.loop = loop;
     RaftDriver raft = core.raft();
     long memberId = opened.info.memberId();
     reporter = new ClusterReporter(loop, raft, raft.links(), memberId, opened.names, failedCalls);
-    dangers =
-        new MembershipDangers(loop, raft, raft.links(), memberId, opened.names, opened.dangers);
+    warnings =
+        new MembershipWarnings(loop, raft, raft.links(), memberId, opened.names, opened.warnings);
     memoryChecks = Periodic.of(loop, ClientShares.CHECK_NS, () -> checkMemory(loop.nowNs()));
-    ofReplica = core.replica().tasks(loop, samples, core.exclusion::removed);
-    StoreMetrics.registerHistory(opened.metrics, ofReplica.history());
+    replicaTasks = core.replica().tasks(loop, samples, core.exclusion::removed);
+    StoreMetrics.registerHistory(opened.metrics, replicaTasks.history());
   }
 
   @Override
   public void start() {
     memoryChecks.start();
     reporter.start();
-    ofReplica.start();
+    replicaTasks.start();
   }
 
   /** Starts the remaining tasks once the member has joined the cluster. Thread-safe. */
   void serve() {
-    ofReplica.serve();
-    reporter.serving();
-    dangers.start();
+    replicaTasks.serve();
+    reporter.startReportingMembers();
+    warnings.start();
   }
 
   @Override
   public void stop() {
     memoryChecks.stop();
     reporter.stop();
-    ofReplica.stop();
-    dangers.stop();
+    replicaTasks.stop();
+    warnings.stop();
   }
 
   private void checkMemory(long nowNs) {
@@ -121,9 +122,9 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
       return;
     }
     Dependents dependents = new Dependents(dialects);
-    ofReplica.enableGuard(
+    replicaTasks.enableGuard(
         percent,
-        GuardSettings.MIN_LEASES,
+        ExpiryGuardSettings.MIN_LEASES,
         prefixes,
         (store, key) -> dependents.kindOfKey(catalogue.view(), store, key));
   }

@@ -5,7 +5,7 @@ import io.mooring.admission.StoreCapacity;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.audit.Auditor;
 import io.mooring.auth.Logins;
-import io.mooring.background.HistoryFigures;
+import io.mooring.background.HistoryStats;
 import io.mooring.backup.StoreScans;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.Limits;
@@ -18,18 +18,18 @@ import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.config.NodeConfig;
 import io.mooring.console.Assets;
 import io.mooring.console.BusiestClients;
-import io.mooring.console.ClusterParts;
 import io.mooring.console.Console;
 import io.mooring.console.Diagnostics;
 import io.mooring.console.DnsRoutes;
-import io.mooring.console.LastContacts;
+import io.mooring.console.LastContactTracker;
 import io.mooring.console.MemberActivity;
-import io.mooring.console.MemberFigures;
+import io.mooring.console.MemberStats;
 import io.mooring.console.ServiceWatchers;
-import io.mooring.console.Traffic;
+import io.mooring.console.SharedClusterState;
+import io.mooring.console.TrafficSampler;
 import io.mooring.diagnostics.DebugVariables;
 import io.mooring.diagnostics.ServiceStats;
-import io.mooring.diagnostics.SlowRequests;
+import io.mooring.diagnostics.SlowRequestLog;
 import io.mooring.dialect.DialectServer;
 import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
@@ -38,20 +38,20 @@ import io.mooring.membership.JoinService;
 import io.mooring.metrics.ConnectionMetrics;
 import io.mooring.metrics.GrpcMetrics;
 import io.mooring.metrics.LeaseMetrics;
+import io.mooring.metrics.MetricsRegistrar;
 import io.mooring.metrics.ProcessMetrics;
-import io.mooring.metrics.Registrar;
 import io.mooring.metrics.RequestMetrics;
 import io.mooring.metrics.StoreMetrics;
 import io.mooring.metrics.WatchMetrics;
 import io.mooring.net.gateway.JsonGateway;
-import io.mooring.net.grpc.DecodedRequests;
 import io.mooring.net.grpc.EtcdRoutes;
 import io.mooring.net.grpc.GrpcHandler;
 import io.mooring.net.grpc.GrpcRoutes;
 import io.mooring.net.grpc.GrpcStats;
-import io.mooring.net.grpc.LargeRequests;
+import io.mooring.net.grpc.LargeRequestQueue;
 import io.mooring.net.grpc.LeaderGate;
 import io.mooring.net.grpc.LearnerGuard;
+import io.mooring.net.grpc.RequestMemoryLimiter;
 import io.mooring.net.http.BrowserGuard;
 import io.mooring.net.http.ClientHandlers;
 import io.mooring.net.http.HttpRouter;
@@ -59,7 +59,7 @@ import io.mooring.net.http.PrometheusPage;
 import io.mooring.net.http.StatusPages;
 import io.mooring.peer.PeerMethod;
 import io.mooring.raft.RaftDriver;
-import io.mooring.read.Readers;
+import io.mooring.read.ReaderThreads;
 import io.mooring.registry.api.CatalogueRoutes;
 import io.mooring.registry.dns.DnsServer;
 import io.mooring.registry.web.HttpTraffic;
@@ -69,8 +69,8 @@ import io.mooring.service.ReconfigCheck;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.ServiceLimits;
 import io.mooring.service.WatchService;
-import io.mooring.service.call.PasswordLogins;
-import io.mooring.service.inquiry.Inquiries;
+import io.mooring.service.call.CredentialCache;
+import io.mooring.service.inquiry.PeerQueries;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
 import io.vertx.core.Future;
@@ -104,18 +104,18 @@ final class ClientApi {
   private final NodeConfig.Timing timing;
   private final RaftDriver consensus;
   private final LeaseExpiry leases;
-  private final HistoryFigures history;
-  private final Readers readers;
+  private final HistoryStats history;
+  private final ReaderThreads readers;
   private final ServiceFactory services;
   private final ServiceFactory.Administration administration;
-  private final LargeRequests requests;
-  private final DecodedRequests decodedRequests;
+  private final LargeRequestQueue requests;
+  private final RequestMemoryLimiter decodedRequests;
   private final GrpcStats grpcStats;
   private final Catalogue catalogue;
   private final @Nullable DnsServer dns;
   private final RegistryParts registry;
-  private final Traffic traffic;
-  private final LastContacts contacts;
+  private final TrafficSampler traffic;
+  private final LastContactTracker contacts;
   private final Assets consoleFiles;
   private final List<WatchHub> hubs = new CopyOnWriteArrayList<>();
   private final List<LoopDelay> delays = new CopyOnWriteArrayList<>();
@@ -125,7 +125,8 @@ final class ClientApi {
   private final long startedNs = System.nanoTime();
 
   /** Created lazily, when this member's console or another member's first needs them. */
-  private final AtomicReference<@Nullable ClusterParts> clusterParts = new AtomicReference<>();
+  private final AtomicReference<@Nullable SharedClusterState> clusterParts =
+      new AtomicReference<>();
 
   /**
    * Prepares the services and registers their metrics.
@@ -137,7 +138,7 @@ final class ClientApi {
       BackgroundTasks background,
       GrpcStats grpcStats,
       Logins logins,
-      PasswordLogins passwords,
+      CredentialCache passwords,
       Catalogue catalogue,
       @Nullable DnsServer dns,
       Auditor.@Nullable Log auditLog) {
@@ -146,32 +147,35 @@ final class ClientApi {
     this.limits =
         new ServiceLimits(
             opened.config.limits().maxRequestBytes(), opened.config.limits().maxTxnOps());
-    this.history = background.ofReplica.history();
+    this.history = background.replicaTasks.history();
     this.catalogue = catalogue;
     this.dns = dns;
     this.vertx = opened.loops.vertx();
     this.member = opened.info;
     this.timing = opened.config.timing();
     this.consensus = core.raft();
-    this.leases = background.ofReplica.leases();
+    this.leases = background.replicaTasks.leases();
     this.readers = opened.readers;
     this.requests =
-        new LargeRequests(
+        new LargeRequestQueue(
             limits.maxMessageBytes(),
             opened.host.resources().streamWindowBytes(),
             opened.ledger.account(MemoryUse.LARGE_REQUESTS),
             opened.ledger.account(MemoryUse.WAITING_REQUESTS));
     this.decodedRequests =
-        new DecodedRequests(limits.maxTxnOps(), opened.ledger.account(MemoryUse.DECODED_REQUESTS));
+        new RequestMemoryLimiter(
+            limits.maxTxnOps(), opened.ledger.account(MemoryUse.DECODED_REQUESTS));
     this.grpcStats = grpcStats;
     NodeConfig.Logs.Slow slow = opened.config.logs().slow();
     ServiceStats serviceStats =
-        new ServiceStats(new SlowRequests(slow.requestNs(), slow.applyNs(), activity::slow));
+        new ServiceStats(
+            new SlowRequestLog(slow.requestNs(), slow.applyNs(), activity::recordSlowRequest));
     this.traffic =
-        new Traffic(serviceStats, grpcStats, httpTraffic, () -> System.nanoTime() - startedNs);
-    traffic.sampleOn(background.loop);
-    this.contacts = new LastContacts(consensus, consensus.links(), System::nanoTime);
-    contacts.sampleOn(background.loop);
+        new TrafficSampler(
+            serviceStats, grpcStats, httpTraffic, () -> System.nanoTime() - startedNs);
+    traffic.startSampling(background.loop);
+    this.contacts = new LastContactTracker(consensus, consensus.links(), System::nanoTime);
+    contacts.startSampling(background.loop);
     this.consoleFiles = new Assets(readers);
     ServiceFactory.Memory memory = memory();
     this.services = factory(memory, logins, serviceStats, auditLog);
@@ -184,12 +188,12 @@ final class ClientApi {
             passwords,
             readers,
             httpTraffic,
-            () -> clusterParts().inquiries());
+            () -> clusterParts().peerQueries());
     delays.add(LoopDelay.of("raft", core.raftLoop()));
     delays.add(LoopDelay.of("background", background.loop));
     delays.add(LoopDelay.of("log", opened.loops.log()));
     delays.add(LoopDelay.of("apply", opened.loops.apply()));
-    Registrar metrics = opened.metrics;
+    MetricsRegistrar metrics = opened.metrics;
     ConnectionMetrics.register(metrics, opened.loops.connections(), requests);
     GrpcMetrics.register(metrics, grpcStats);
     RequestMetrics.register(metrics, serviceStats, readers, memory.replies());
@@ -228,15 +232,17 @@ final class ClientApi {
     dialects.forEach(
         (name, listener) ->
             routers.put(
-                name, new HttpRouter(vertx, router -> guarded(router).route().handler(listener))));
+                name,
+                new HttpRouter(
+                    vertx, router -> withBrowserGuard(router).route().handler(listener))));
     return new ClientHandlers(
         grpc,
-        new HttpRouter(vertx, router -> addRoutes(guarded(router), loop, grpc, hub, own)),
+        new HttpRouter(vertx, router -> addRoutes(withBrowserGuard(router), loop, grpc, hub, own)),
         routers,
         () -> dialects.values().forEach(DialectServer::drain));
   }
 
-  private Router guarded(Router router) {
+  private Router withBrowserGuard(Router router) {
     NodeConfig.Http http = opened.config.http();
     router.route().handler(new BrowserGuard(http.origins(), http.hosts()));
     return router;
@@ -299,7 +305,7 @@ final class ClientApi {
   private StatusPages pagesOf(VertxLoop loop, BooleanSupplier listening) {
     return new StatusPages(
         member,
-        services.probes(loop, listening, this::isDisputed),
+        services.probes(loop, listening, this::hasHashMismatch),
         new PrometheusPage(
             loop, opened.metrics.registry(), opened.metrics.countersWithoutTotal(), readers::offer),
         new DebugVariables(member.memberId(), consensus, consensus.links()));
@@ -314,7 +320,7 @@ final class ClientApi {
 
   /** Builds the service that handles join requests. Its membership changes are audited. */
   JoinService joinService() {
-    JoinService joins = Newcomers.service(core);
+    JoinService joins = MembershipWiring.joinService(core);
     if (opened.config.audit().file() != null) {
       Auditor auditor = Objects.requireNonNull(services.core(opened.loops.peer()).auditor());
       joins.onProposal(auditor::proposedByMember);
@@ -323,33 +329,33 @@ final class ClientApi {
   }
 
   /** Responds to a peer query from another member's console. Called on the peer event loop. */
-  Future<StringValue> inquire(StringValue question, PeerMethod.Call call) {
+  Future<StringValue> handlePeerQuery(StringValue question, PeerMethod.Call call) {
     return clusterParts()
-        .inquiries()
+        .peerQueries()
         .respond(opened.loops.peer(), question.getValue(), call.deadlineNs())
         .map(StringValue::of);
   }
 
   /** Thread-safe. If two event loops race to create the parts, both get the first instance. */
-  private ClusterParts clusterParts() {
+  private SharedClusterState clusterParts() {
     return Objects.requireNonNull(
         clusterParts.updateAndGet(made -> made == null ? newClusterParts() : made));
   }
 
-  private ClusterParts newClusterParts() {
+  private SharedClusterState newClusterParts() {
     ServiceFactory.Core own = services.core(opened.loops.peer());
     MemberStorage storage = opened.storage;
-    Inquiries inquiries = new Inquiries(member.memberId(), own.access(), core.network()::inquire);
+    PeerQueries inquiries = new PeerQueries(member.memberId(), own.access(), core.network()::query);
     registry.verticle().addTo(inquiries);
     registry.departures().addTo(inquiries);
-    return new ClusterParts(
+    return new SharedClusterState(
         inquiries,
-        new MemberFigures(
+        new MemberStats(
             member,
             consensus,
             consensus.links(),
             core.network().peers().meters(),
-            new MemberFigures.Storage(
+            new MemberStats.Storage(
                 administration.capacity(),
                 core.replica().disk(),
                 history,
@@ -358,7 +364,7 @@ final class ClientApi {
             hubs,
             traffic,
             () -> System.nanoTime() - startedNs,
-            opened.dangers),
+            opened.warnings),
         activity,
         new ServiceWatchers(hubs, httpTraffic, catalogue.sources()),
         new BusiestClients(inquiries, opened.shares.traffic(), hubs, httpTraffic, readers),
@@ -404,7 +410,7 @@ final class ClientApi {
         ledger.account(MemoryUse.WATCH_RESPONSES));
   }
 
-  private ServiceFactory.Administration administration(Logins logins, PasswordLogins passwords) {
+  private ServiceFactory.Administration administration(Logins logins, CredentialCache passwords) {
     Resources resources = opened.host.resources();
     NodeConfig.Rules rules = opened.config.rules();
     return new ServiceFactory.Administration(
@@ -422,10 +428,10 @@ final class ClientApi {
         logins.passwords(),
         passwords,
         () -> Instant.now().getEpochSecond(),
-        this::isDisputed);
+        this::hasHashMismatch);
   }
 
-  private boolean isDisputed() {
-    return opened.dangers.isRaised(DamageWatch.DISPUTED);
+  private boolean hasHashMismatch() {
+    return opened.warnings.isRaised(CorruptionReporter.HASH_MISMATCH);
   }
 }

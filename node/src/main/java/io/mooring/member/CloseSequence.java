@@ -38,7 +38,7 @@ final class CloseSequence {
    *
    * @throws RuntimeException the first failure, with the others as suppressed exceptions
    */
-  void end() {
+  void throwIfFailed() {
     if (failure != null) {
       throw failure;
     }

@@ -17,7 +17,7 @@ final class ConsensusSettings {
 
   private ConsensusSettings() {}
 
-  static ReplicaConfig ofReplica(
+  static ReplicaConfig replicaConfig(
       NodeConfig config, Resources resources, long memberId, SpaceQuota quota) {
     long electionTimeoutNs = config.timing().electionTimeoutNs();
     return new ReplicaConfig(
@@ -54,7 +54,7 @@ final class ConsensusSettings {
                 electionTicks,
                 1,
                 config.rules().preVote(),
-                RaftLimits.DEFAULT.within(resources.heapBytes())),
+                RaftLimits.DEFAULT.forHeap(resources.heapBytes())),
             new SecureRandom().nextLong(),
             maxEntryBytes(config),
             TimeUnit.MILLISECONDS.toNanos(timing.heartbeatMs()),

@@ -1,6 +1,6 @@
 package io.mooring.member;
 
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
@@ -43,7 +43,10 @@ final class ConversionCapacity {
    * @param oldStoreBytes the size of the files that will be deleted after the conversion
    */
   ConversionCapacity(
-      EngineProvider target, long heapBytes, Supplier<DiskSpace.Disk> disk, long oldStoreBytes) {
+      EngineProvider target,
+      long heapBytes,
+      Supplier<DiskSpaceMonitor.Disk> disk,
+      long oldStoreBytes) {
     this.target = target;
     this.heapBytes = heapBytes;
     this.space =
@@ -53,17 +56,17 @@ final class ConversionCapacity {
 
   /** Estimates the size of a store in the transfer format. */
   static long streamBytes(EngineState store) {
-    return store.logicalBytes() + leastVersions(store) * VERSION_STREAM_BYTES;
+    return store.logicalBytes() + minVersionCount(store) * VERSION_STREAM_BYTES;
   }
 
   /** A lower bound: every key and every uncompacted revision has at least one version. */
-  private static long leastVersions(EngineState store) {
+  private static long minVersionCount(EngineState store) {
     return Math.max(store.keyCount(), store.revision() - Math.max(1, store.compactRevision()));
   }
 
   /** Checks a store before anything is written. */
-  void admit(EngineState store) throws IOException {
-    long storeHeapBytes = store.logicalBytes() + leastVersions(store) * VERSION_HEAP_BYTES;
+  void checkBeforeLoad(EngineState store) throws IOException {
+    long storeHeapBytes = store.logicalBytes() + minVersionCount(store) * VERSION_HEAP_BYTES;
     if (exceedsQuota(storeHeapBytes, heapBytes)) {
       throw heapTooSmall(storeHeapBytes);
     }
@@ -81,7 +84,7 @@ final class ConversionCapacity {
    * @param loadedShare the fraction of the store loaded so far, greater than 0 and at most 1
    * @param durable whether the engine has written the entire store
    */
-  void check(MvccEngine loading, double loadedShare, boolean durable) throws IOException {
+  void checkDuringLoad(MvccEngine loading, double loadedShare, boolean durable) throws IOException {
     long usedHeapBytes = loading.stats().heapBytes();
     if (exceedsQuota(usedHeapBytes, heapBytes)) {
       throw heapTooSmall((long) (usedHeapBytes / loadedShare));
@@ -89,7 +92,7 @@ final class ConversionCapacity {
     // The engine's forecast ignores compression, so until the load is complete only the actual free
     // space can fail it. Once the forecast no longer fits, each check syncs the engine, which keeps
     // the free space figure current.
-    if (!space.holds(loading, durable) && (durable || space.usableBytes() <= 0)) {
+    if (!space.hasRoomFor(loading, durable) && (durable || space.usableBytes() <= 0)) {
       long writtenBytes = loading.stats().diskBytes();
       long loadedBytes = writtenBytes + Math.max(0, loading.stats().diskGrowthBytes());
       throw diskTooFull((long) (loadedBytes / loadedShare), writtenBytes);

@@ -29,6 +29,6 @@ record Defragmenter(Replica replica, MemberStorage storage) implements StoreScan
       return Future.succeededFuture();
     }
     StoreRewriter rewriter = replica.snapshots().rewriter();
-    return rewriter.rewrite(loop).compose(switched -> rewriter.retiredDeleted(loop));
+    return rewriter.rewrite(loop).compose(switched -> rewriter.awaitRetiredDeletion(loop));
   }
 }

@@ -5,12 +5,12 @@ import io.mooring.api.internalpb.UpdateMember;
 import io.mooring.api.util.Threads;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.Resources;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.base.Version;
 import io.mooring.config.ConfigException;
 import io.mooring.config.EmbeddedSettings;
 import io.mooring.config.NodeConfig;
-import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.BlockingFutures;
 import io.mooring.log.LogConfig;
 import io.mooring.machine.Outcome;
 import io.mooring.member.bootstrap.PeerUrls;
@@ -59,7 +59,7 @@ public final class EmbeddedMember {
   /**
    * Limits a Raft log segment to this fraction of the memory budget: small members write little.
    */
-  private static final int SEGMENT_PART = 64;
+  private static final int SEGMENT_DIVISOR = 64;
 
   /** Segments are preallocated to speed up fsync, so small ones suffice if fsync is disabled. */
   private static final long UNSYNCED_SEGMENT_BYTES = 1 << 20;
@@ -106,7 +106,7 @@ public final class EmbeddedMember {
    * @param thread the thread that stopped the member, which is about to exit
    * @param failure the failure during shutdown, or null
    */
-  private record End(Cause cause, Thread thread, @Nullable RuntimeException failure) {}
+  private record StopResult(Cause cause, Thread thread, @Nullable RuntimeException failure) {}
 
   private final EmbeddedSettings settings;
   private final Host host;
@@ -120,11 +120,11 @@ public final class EmbeddedMember {
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
 
   /** Completes when everything has been closed. */
-  private final CompletableFuture<End> ended = new CompletableFuture<>();
+  private final CompletableFuture<StopResult> ended = new CompletableFuture<>();
 
   // What startup has created so far.
   private volatile @Nullable Path temporary;
-  private volatile EmbeddedSettings inForce;
+  private volatile EmbeddedSettings effectiveSettings;
   private volatile @Nullable MemberInfo info;
   private volatile @Nullable OpenedMember abortable;
   private volatile @Nullable RunningMember member;
@@ -138,14 +138,14 @@ public final class EmbeddedMember {
   public EmbeddedMember(
       EmbeddedSettings settings, Resources resources, Listener listener, Hooks hooks) {
     this.settings = settings;
-    this.inForce = settings;
+    this.effectiveSettings = settings;
     this.listener = listener;
     this.host =
         new Host(
             resources,
             "mooring-" + settings.config().name() + "-",
             settings.config().disk().syncs()
-                ? resources.smaller(LogConfig.SEGMENT_BYTES, SEGMENT_PART)
+                ? resources.capToHeapFraction(LogConfig.SEGMENT_BYTES, SEGMENT_DIVISOR)
                 : UNSYNCED_SEGMENT_BYTES,
             this::fatal,
             this::removed,
@@ -165,7 +165,7 @@ public final class EmbeddedMember {
           EmbeddedSettings.read(flags, engines.names(), EmbeddedMember::storedEngine);
       engines.configure(read.config().engine(), read.config()); // validates the engine options
       return read;
-    } catch (ConfigException | StartException e) {
+    } catch (ConfigException | StartupException e) {
       throw new IllegalArgumentException(e.getMessage());
     }
   }
@@ -174,7 +174,7 @@ public final class EmbeddedMember {
     try {
       FormatFile stored = MemberFolder.format(dataDir);
       return stored == null ? null : stored.engine();
-    } catch (StartException damaged) {
+    } catch (StartupException corrupt) {
       return null; // startup will report it
     }
   }
@@ -203,7 +203,7 @@ public final class EmbeddedMember {
    * Starts the member.
    *
    * @return completes when the member is serving. If startup fails, the future fails after
-   *     everything has been closed, with a {@link StartException} unless the cause is a bug
+   *     everything has been closed, with a {@link StartupException} unless the cause is a bug
    * @throws IllegalStateException if the member has already been started or stopped
    */
   public CompletableFuture<Void> start() {
@@ -220,7 +220,7 @@ public final class EmbeddedMember {
     Thread warmUp =
         WARM.getAndSet(true)
             ? null
-            : WarmUp.begin(
+            : ClassPreloader.begin(
                 settings.config().engine(),
                 host.threadPrefix() + "warm-up",
                 CompletableFuture.completedFuture(LOG));
@@ -239,18 +239,18 @@ public final class EmbeddedMember {
     }
     boolean aborted = !stop(Cause.KILL);
     Cause cause = awaitEnd().cause;
-    serving.completeExceptionally(aborted || failure == null ? whyAborted(cause) : failure);
+    serving.completeExceptionally(aborted || failure == null ? abortError(cause) : failure);
   }
 
-  private StartException whyAborted(Cause cause) {
-    Fault met = fault.get();
-    if (met == null) {
-      return new StartException(
+  private StartupException abortError(Cause cause) {
+    Fault fatalError = fault.get();
+    if (fatalError == null) {
+      return new StartupException(
           cause == Cause.REMOVAL
               ? "the member has been permanently removed from the cluster"
               : "the member was closed during startup");
     }
-    return new StartException(met.reason.text(), met.cause);
+    return new StartupException(fatalError.reason.text(), fatalError.cause);
   }
 
   private void open() {
@@ -258,13 +258,13 @@ public final class EmbeddedMember {
     if (!settings.hasDataDir()) {
       chosen.put("data-dir", createTemporary().toString());
     }
-    inForce = settings.with(chosen);
+    effectiveSettings = settings.with(chosen);
     NodeConfig config = config();
     settings.notes().forEach(note -> LOG.info("{}", note));
     settings.config().warnings().forEach(warning -> LOG.warn("{}", warning));
-    RunningMember serving = MemberStart.run(config, host, this::checked);
+    RunningMember serving = MemberStartup.run(config, host, this::checked);
     member = serving;
-    if (FreePorts.hasAnyPort(settings.config().urls().advertisePeer())) {
+    if (FreePorts.hasPortZero(settings.config().urls().advertisePeer())) {
       publishPeerUrls(serving.core());
     }
     LOG.info(
@@ -283,7 +283,7 @@ public final class EmbeddedMember {
       temporary = created;
       return created;
     } catch (IOException e) {
-      throw new StartException("data-dir: cannot create a temporary directory: " + e);
+      throw new StartupException("data-dir: cannot create a temporary directory: " + e);
     }
   }
 
@@ -310,12 +310,12 @@ public final class EmbeddedMember {
     Command command = Command.newBuilder().setByMember(true).setUpdateMember(update).build();
     String action = "publishing the peer URLs " + urls;
     Outcome outcome =
-        Futures.await(
-            core.opened.fatal.or(
+        BlockingFutures.await(
+            core.opened.fatal.failOnFatalError(
                 core.raft().propose(core.loops().caller(), command, Long.MAX_VALUE)),
             action);
-    if (outcome.refusal() != null) {
-      throw new StartException(action + ": " + outcome.refusal().text());
+    if (outcome.rejection() != null) {
+      throw new StartupException(action + ": " + outcome.rejection().text());
     }
   }
 
@@ -324,7 +324,9 @@ public final class EmbeddedMember {
     if (fault.compareAndSet(null, new Fault(reason, cause))) {
       stop(Cause.FAULT);
       LOG.error(
-          "stopping member after a fatal error: {}", reason.text(), reason.defect() ? cause : null);
+          "stopping member after a fatal error: {}",
+          reason.text(),
+          reason.needsStackTrace() ? cause : null);
     }
   }
 
@@ -366,7 +368,7 @@ public final class EmbeddedMember {
     try {
       CloseSequence closing = new CloseSequence();
       if (before == State.STARTING) {
-        endStart(closing);
+        abortStartup(closing);
       }
       RunningMember open = member;
       if (open != null) {
@@ -378,18 +380,18 @@ public final class EmbeddedMember {
       if (before == State.RUNNING) {
         report(cause);
       }
-      closing.end();
+      closing.throwIfFailed();
     } catch (RuntimeException e) {
       failure = e;
     } finally {
       // The application may keep this object, which must not retain the store.
       abortable = null;
       member = null;
-      ended.complete(new End(cause, Thread.currentThread(), failure));
+      ended.complete(new StopResult(cause, Thread.currentThread(), failure));
     }
   }
 
-  private void endStart(CloseSequence closing) {
+  private void abortStartup(CloseSequence closing) {
     OpenedMember starting = abortable;
     if (starting != null && !opened.isDone()) {
       closing.then("aborting startup", starting::abort);
@@ -401,20 +403,21 @@ public final class EmbeddedMember {
    * Reports why a running member stopped. The listener isn't notified if the application stopped
    * the member, because the listener might restart it.
    *
-   * @throws StartException after a fatal error, which explains any other shutdown failures
+   * @throws StartupException after a fatal error, which explains any other shutdown failures
    */
   private void report(Cause cause) {
-    Fault met = fault.get();
+    Fault fatalError = fault.get();
     if (cause == Cause.FAULT || cause == Cause.REMOVAL) {
-      thread("callback", met == null ? listener::removed : () -> listener.failed(met)).start();
+      thread("callback", fatalError == null ? listener::removed : () -> listener.failed(fatalError))
+          .start();
     }
-    if (met != null) {
-      throw new StartException(met.reason.text(), met.cause);
+    if (fatalError != null) {
+      throw new StartupException(fatalError.reason.text(), fatalError.cause);
     }
   }
 
-  private End awaitEnd() {
-    End end = ended.join();
+  private StopResult awaitEnd() {
+    StopResult end = ended.join();
     Threads.joinUninterruptibly(end.thread);
     return end;
   }
@@ -469,13 +472,13 @@ public final class EmbeddedMember {
   /**
    * Returns the effective settings. After startup, they have the actual ports and data directory.
    */
-  public EmbeddedSettings settingsInForce() {
-    return inForce;
+  public EmbeddedSettings effectiveSettings() {
+    return effectiveSettings;
   }
 
-  /** See {@link #settingsInForce}. */
+  /** See {@link #effectiveSettings}. */
   public NodeConfig config() {
-    return inForce.config();
+    return effectiveSettings.config();
   }
 
   /**

@@ -1,6 +1,6 @@
 package io.mooring.member;
 
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
@@ -11,12 +11,12 @@ import io.mooring.api.storage.transfer.TransferReader;
 import io.mooring.api.storage.transfer.TransferSource;
 import io.mooring.base.Check;
 import io.mooring.base.LogThrottle;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.EngineGenerations;
 import io.mooring.snapshot.StandbyListener;
-import io.mooring.verify.StoreDamage;
+import io.mooring.verify.StoreCorruption;
 import io.mooring.verify.StoreVerifier;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -85,7 +85,7 @@ final class EngineConversion {
    * @param old the live store, which this method closes even on failure
    * @param listener receives the new store's events
    * @return the new store, already open
-   * @throws StartException if the store cannot be converted; the old one stays in use
+   * @throws StartupException if the store cannot be converted; the old one stays in use
    * @throws IOException if the switch fails; the next startup completes it or rolls it back
    */
   MvccEngine run(
@@ -102,7 +102,7 @@ final class EngineConversion {
       long storeBytes = ConversionCapacity.streamBytes(state);
       try (old) {
         ConversionCapacity capacity = capacity(directory);
-        capacity.admit(state);
+        capacity.checkBeforeLoad(state);
         begin(state.keyCount() == 1 ? "copying 1 key" : "copying " + state.keyCount() + " keys");
         newFiles = generations.prepareNext();
         hash = copy(old, newFiles, storeBytes, capacity);
@@ -119,7 +119,7 @@ final class EngineConversion {
       if (newFiles != null) {
         generations.remove(newFiles);
       }
-      throw refusal(e);
+      throw conversionError(e);
     }
     try {
       directory.switchEngine(target);
@@ -143,7 +143,7 @@ final class EngineConversion {
     return new ConversionCapacity(
         target.provider(),
         host.resources().heapBytes(),
-        () -> host.hooks().disk(DiskSpace.Disk.of(files)),
+        () -> host.hooks().disk(DiskSpaceMonitor.Disk.of(files)),
         directory.engines().liveBytes());
   }
 
@@ -160,11 +160,11 @@ final class EngineConversion {
               storeBytes,
               (chunk, share) -> {
                 loader.accept(chunk);
-                capacity.check(loading, share, false);
+                capacity.checkDuringLoad(loading, share, false);
               });
       long appliedIndex = loader.finish().appliedIndex();
       Check.that(loading.sync() == appliedIndex, "a converted store is not durable (R24)");
-      capacity.check(loading, 1, true);
+      capacity.checkDuringLoad(loading, 1, true);
     }
     EngineException failed = failure.get();
     if (failed != null) {
@@ -230,15 +230,15 @@ final class EngineConversion {
     }
   }
 
-  private StartException refusal(Exception cause) {
+  private StartupException conversionError(Exception cause) {
     boolean explained = cause instanceof IOException || cause instanceof EngineException;
-    return new StartException(
+    return new StartupException(
         ("storage-engine: cannot convert the store from %s to %s: %s. The store is unchanged; to"
                 + " keep using it, restart with storage-engine %s")
             .formatted(from, to(), explained ? cause.getMessage() : cause, from),
         // The old store was verified, so any corruption is in the copy and must not get this member
         // marked as corrupt.
-        StoreDamage.proofIn(cause) == null ? cause : new IOException(cause.getMessage()));
+        StoreCorruption.findInCauses(cause) == null ? cause : new IOException(cause.getMessage()));
   }
 
   private String to() {

@@ -69,7 +69,7 @@ final class EngineEvents implements EngineListener {
     writesNs.record(tookNs);
     ApplyDriver driver = apply;
     if (driver != null) {
-      driver.wrote();
+      driver.onEngineFlushed();
       logFormat(driver.view().engine());
     }
   }
@@ -98,7 +98,7 @@ final class EngineEvents implements EngineListener {
    * Returns the listener for engines installed from snapshots, which only report events while they
    * are live.
    */
-  EngineListener ofSuccessors() {
+  EngineListener successorListener() {
     return new EngineListener() {
       @Override
       public void wrote(long tookNs) {

@@ -1,7 +1,7 @@
 package io.mooring.member;
 
 import io.mooring.api.storage.EngineException;
-import io.mooring.damage.Damage;
+import io.mooring.damage.Corruption;
 import io.mooring.log.LogException;
 import org.jspecify.annotations.Nullable;
 
@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * such as a full disk, is often wrapped in another exception.
  *
  * @param text the reason, and the remedy if there is one
- * @param defect whether the stack trace is needed to understand the failure
+ * @param needsStackTrace whether the stack trace is needed to understand the failure
  */
-public record FatalReason(String text, boolean defect) {
+public record FatalReason(String text, boolean needsStackTrace) {
 
   /**
    * Returns the reason for a failure.
@@ -20,10 +20,10 @@ public record FatalReason(String text, boolean defect) {
    * @param where the component that failed
    */
   public static FatalReason of(String where, Throwable thrown) {
-    Damage damage = Damage.provenBy(thrown);
-    if (damage != null) {
+    Corruption corruption = Corruption.provenBy(thrown);
+    if (corruption != null) {
       return new FatalReason(
-          damage.finding()
+          corruption.finding()
               + ". Restart the member; it will repair itself or log instructions. See"
               + " docs/reference/damage.md",
           false);
@@ -33,7 +33,7 @@ public record FatalReason(String text, boolean defect) {
         return new FatalReason(
             String.valueOf(fault.getMessage()), fault.kind() != EngineException.Kind.FULL);
       }
-      if (cause instanceof Exclusion.ExcludedException excluded) {
+      if (cause instanceof ExclusionHandler.ExcludedException excluded) {
         return new FatalReason(String.valueOf(excluded.getMessage()), false);
       }
       if (cause instanceof LogException fault) {

@@ -1,7 +1,7 @@
 package io.mooring.member;
 
 import io.mooring.base.MemberUrl;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -33,18 +33,18 @@ public final class FreePorts {
   /**
    * Returns flag overrides that replace port 0 with actual ports.
    *
-   * @throws StartException if a URL's host cannot be bound; names the URL
+   * @throws StartupException if a URL's host cannot be bound; names the URL
    */
   static Map<String, String> flags(NodeConfig config) {
     NodeConfig.Urls urls = config.urls();
     Map<String, String> flags = new HashMap<>();
-    List<URI> clients = listen("listen-client-urls", urls.listenClient(), flags);
-    List<URI> peers = listen("listen-peer-urls", urls.listenPeer(), flags);
-    listen("listen-client-http-urls", urls.listenHttp(), flags);
-    listen("listen-metrics-urls", urls.listenMetrics(), flags);
-    advertise("advertise-client-urls", urls.advertiseClient(), clients, flags);
-    advertise("initial-advertise-peer-urls", urls.advertisePeer(), peers, flags);
-    if (hasAnyPort(urls.advertisePeer())
+    List<URI> clients = assignListenPorts("listen-client-urls", urls.listenClient(), flags);
+    List<URI> peers = assignListenPorts("listen-peer-urls", urls.listenPeer(), flags);
+    assignListenPorts("listen-client-http-urls", urls.listenHttp(), flags);
+    assignListenPorts("listen-metrics-urls", urls.listenMetrics(), flags);
+    assignAdvertisedPorts("advertise-client-urls", urls.advertiseClient(), clients, flags);
+    assignAdvertisedPorts("initial-advertise-peer-urls", urls.advertisePeer(), peers, flags);
+    if (hasPortZero(urls.advertisePeer())
         && config
             .cluster()
             .members()
@@ -56,7 +56,9 @@ public final class FreePorts {
     if (dns != null && dns.getPort() == 0) {
       flags.put("listen-dns", withDnsPort(dns.getAddress()));
     }
-    config.dialects().forEach(dialect -> listen(dialect.flag(), List.of(dialect.listen()), flags));
+    config
+        .dialects()
+        .forEach(dialect -> assignListenPorts(dialect.flag(), List.of(dialect.listen()), flags));
     return flags;
   }
 
@@ -68,7 +70,7 @@ public final class FreePorts {
       }
       return NetUtil.toSocketAddressString(new InetSocketAddress(host, port));
     } catch (IOException e) {
-      throw new StartException(
+      throw new StartupException(
           "listen-dns: " + host.getHostAddress() + ": cannot listen: " + e.getMessage());
     }
   }
@@ -83,40 +85,41 @@ public final class FreePorts {
   }
 
   /** Whether any of these URLs has port 0. */
-  static boolean hasAnyPort(List<URI> urls) {
-    return urls.stream().anyMatch(FreePorts::isAnyPort);
+  static boolean hasPortZero(List<URI> urls) {
+    return urls.stream().anyMatch(FreePorts::isPortZero);
   }
 
-  private static boolean isAnyPort(URI url) {
+  private static boolean isPortZero(URI url) {
     return MemberUrl.socketPath(url) == null && MemberUrl.port(url) == 0;
   }
 
-  private static List<URI> listen(String flag, List<URI> urls, Map<String, String> flags) {
+  private static List<URI> assignListenPorts(
+      String flag, List<URI> urls, Map<String, String> flags) {
     List<URI> real = new ArrayList<>();
     for (URI url : urls) {
       try {
         real.add(
-            isAnyPort(url)
+            isPortZero(url)
                 ? withPort(url, reserve(InetAddress.getByName(MemberUrl.host(url))))
                 : url);
       } catch (IOException e) {
-        throw new StartException(flag + ": " + url + ": cannot listen: " + e.getMessage());
+        throw new StartupException(flag + ": " + url + ": cannot listen: " + e.getMessage());
       }
     }
-    if (hasAnyPort(urls)) {
+    if (hasPortZero(urls)) {
       flags.put(flag, text(real));
     }
     return real;
   }
 
-  private static void advertise(
+  private static void assignAdvertisedPorts(
       String flag, List<URI> urls, List<URI> listening, Map<String, String> flags) {
-    if (hasAnyPort(urls)) {
+    if (hasPortZero(urls)) {
       flags.put(
           flag,
           text(
               urls.stream()
-                  .map(url -> isAnyPort(url) ? withPort(url, portFor(url, listening)) : url)
+                  .map(url -> isPortZero(url) ? withPort(url, portFor(url, listening)) : url)
                   .toList()));
     }
   }

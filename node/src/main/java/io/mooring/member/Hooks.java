@@ -1,6 +1,6 @@
 package io.mooring.member;
 
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.base.FileStore;
 import io.mooring.eventloop.Clock;
 import io.mooring.member.peers.ClusterNetwork;
@@ -31,7 +31,7 @@ public interface Hooks {
   }
 
   /** Returns the disk measurement to use in place of the real one. */
-  default DiskSpace.Disk disk(DiskSpace.Disk real) {
+  default DiskSpaceMonitor.Disk disk(DiskSpaceMonitor.Disk real) {
     return real;
   }
 

@@ -2,8 +2,8 @@ package io.mooring.member;
 
 import io.mooring.api.util.Threads;
 import io.mooring.apply.Prefetcher;
+import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.FatalHandler;
-import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.eventloop.VertxLoop;
@@ -132,7 +132,7 @@ public final class Loops {
                     .setInternalBlockingPoolSize(2)
                     .setMaxEventLoopExecuteTime(BLOCKED_LOOP_MS)
                     .setMaxEventLoopExecuteTimeUnit(TimeUnit.MILLISECONDS))
-            .withTransport(acceptor.over(transport()))
+            .withTransport(acceptor.wrap(transport()))
             .build();
     return new Loops(vertx, connections, acceptor, host, fatal);
   }
@@ -206,23 +206,23 @@ public final class Loops {
    * @param name used in the error message if it does not start in time
    */
   void deploy(VerticleBase verticle, String name) {
-    Futures.await(VerticleLoops.deploy(vertx, verticle), "starting " + name);
+    BlockingFutures.await(VerticleLoops.deploy(vertx, verticle), "starting " + name);
   }
 
   /** Undeploys a verticle and waits until it has stopped. Does nothing if it failed to start. */
   void undeploy(VerticleBase verticle, String name) {
     String id = verticle.deploymentID();
     if (vertx.deploymentIDs().contains(id)) {
-      Futures.await(vertx.undeploy(id), "stopping " + name);
+      BlockingFutures.await(vertx.undeploy(id), "stopping " + name);
     }
   }
 
   /** Returns the threads on which the replica runs. */
-  Environment.Threads ofReplica(ReaderPool.Reporting readers) {
+  Environment.Threads replicaThreads(ReaderPool.Reporting readers) {
     return new Environment.Threads(this::loopOf, prefetch, rangeReaders, readers);
   }
 
-  private Loop loopOf(Environment.Role role) {
+  private Loop loopOf(Environment.LoopRole role) {
     return switch (role) {
       case LOG -> log;
       case FILES -> files;
@@ -299,7 +299,7 @@ public final class Loops {
   void close() {
     closeWriters();
     files.close();
-    Futures.await(vertx.close(), "closing the event loops");
+    BlockingFutures.await(vertx.close(), "closing the event loops");
     try {
       for (Thread eventLoop : namedEventLoops) {
         eventLoop.join();

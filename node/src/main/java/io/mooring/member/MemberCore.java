@@ -2,7 +2,7 @@ package io.mooring.member;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.apply.ApplyDriver;
-import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.member.bootstrap.Bootstrap;
 import io.mooring.member.peers.ClusterNetwork;
@@ -10,9 +10,9 @@ import io.mooring.member.peers.PeerMethods;
 import io.mooring.metrics.ApplyMetrics;
 import io.mooring.metrics.LeaseMetrics;
 import io.mooring.metrics.MemoryMetrics;
+import io.mooring.metrics.MetricsRegistrar;
 import io.mooring.metrics.PeerMetrics;
 import io.mooring.metrics.RaftMetrics;
-import io.mooring.metrics.Registrar;
 import io.mooring.metrics.ServerMetrics;
 import io.mooring.metrics.SnapshotMetrics;
 import io.mooring.metrics.StoreMetrics;
@@ -32,7 +32,7 @@ import java.util.List;
 public final class MemberCore implements RaftVerticle.Parts {
 
   final OpenedMember opened;
-  final Exclusion exclusion;
+  final ExclusionHandler exclusion;
 
   private final VertxLoop raftLoop;
   private final ClusterNetwork network;
@@ -42,10 +42,10 @@ public final class MemberCore implements RaftVerticle.Parts {
     this.opened = opened;
     this.raftLoop = raftLoop;
     long memberId = opened.info.memberId();
-    exclusion = new Exclusion(opened, () -> raft().status().lastIndex());
+    exclusion = new ExclusionHandler(opened, () -> raft().status().lastIndex());
     network =
         new ClusterNetwork(
-            new ClusterNetwork.Self(
+            new ClusterNetwork.MemberContext(
                 opened.config,
                 opened.info,
                 opened.tls.peers(),
@@ -55,7 +55,7 @@ public final class MemberCore implements RaftVerticle.Parts {
                 opened.restored.capacity(),
                 new DirectoryGuard(memberId, opened.storage.directories().ids(), exclusion),
                 exclusion::removed,
-                exclusion::refusedAsCopy),
+                exclusion::rejectedAsDuplicate),
             linkLoop,
             opened.loops.peer());
     replica = opened.restored.join(raftLoop, network);
@@ -68,25 +68,25 @@ public final class MemberCore implements RaftVerticle.Parts {
    */
   void start() {
     Bootstrap bootstrap = opened.storage.bootstrap();
-    replica.start(bootstrap.founding() == null ? List.of() : bootstrap.members());
-    opened.storage.forgetEngine();
+    replica.start(bootstrap.bootstrapEntry() == null ? List.of() : bootstrap.members());
+    opened.storage.dropEngineReference();
     opened.storage.verification().handOver(replica.scrubber());
     PeerNetwork peers = network.peers();
     peers.serve(
         PeerMethods.COMPARE,
-        (request, call) -> Future.succeededFuture(replica.comparison().answer(request)));
+        (request, call) -> Future.succeededFuture(replica.comparison().respond(request)));
     peers.serve(
         PeerMethods.REPAIR,
-        (request, call) -> replica.repairs().answer(request, call.deadlineNs()));
+        (request, call) -> replica.repairs().respond(request, call.deadlineNs()));
     registerMetrics(opened.metrics);
   }
 
-  private void registerMetrics(Registrar metrics) {
+  private void registerMetrics(MetricsRegistrar metrics) {
     MemberStorage storage = opened.storage;
     MemberTls tls = opened.tls;
     long memberId = opened.info.memberId();
     ServerMetrics.register(metrics, opened.info, opened.loops.acceptor());
-    ServerMetrics.registerDangers(metrics, opened.dangers);
+    ServerMetrics.registerHealthWarnings(metrics, opened.warnings);
     ServerMetrics.registerCertificates(metrics, tls.clients()::expiry, tls.peers()::expiry);
     StoreMetrics.register(
         metrics,
@@ -129,12 +129,12 @@ public final class MemberCore implements RaftVerticle.Parts {
         .then("stopping Raft", undeployRaft)
         // Only after Raft has stopped, when every linearizable read has been completed.
         .then("closing the readers", opened.readers::close);
-    if (!opened.fatal.happened()) {
+    if (!opened.fatal.hasFailed()) {
       for (Replica.StopStep step : replica.closingSteps(opened.loops.caller())) {
         closing.then(step.action(), () -> await(step));
       }
     }
-    if (opened.fatal.happened()) { // possibly during the steps above
+    if (opened.fatal.hasFailed()) { // possibly during the steps above
       // Close them on this thread, because the engine and log threads may have failed.
       closing
           .then("stopping the Raft log and storage engine threads", opened.loops::closeWriters)
@@ -144,11 +144,11 @@ public final class MemberCore implements RaftVerticle.Parts {
   }
 
   private void await(Replica.StopStep step) {
-    Future<?> done = opened.fatal.or(step.begin().get());
+    Future<?> done = opened.fatal.failOnFatalError(step.begin().get());
     if (step.mayTakeLong()) {
-      Futures.awaitWithoutLimit(done, step.action());
+      BlockingFutures.awaitWithoutLimit(done, step.action());
     } else {
-      Futures.await(done, step.action());
+      BlockingFutures.await(done, step.action());
     }
   }
 

@@ -1,7 +1,7 @@
 package io.mooring.member;
 
 import io.mooring.admission.ClusterCapacity;
-import io.mooring.admission.Estimate;
+import io.mooring.admission.CostEstimate;
 import io.mooring.admission.TableLimits;
 import io.mooring.api.storage.ordered.OrderedProfile;
 import io.mooring.base.MemoryLedger;
@@ -136,7 +136,8 @@ final class MemberMemory {
    */
   private long neededRevisionBytes(View view, long limitBytes) {
     long tableBytes = TableLimits.borrowedBytes(view, MemoryUse.REVISION.limitBytes(heapBytes));
-    long changeBytes = largestWriteBytes + Estimate.reservedHeapBytes(view.engine().base().state());
+    long changeBytes =
+        largestWriteBytes + CostEstimate.reservedHeapBytes(view.engine().base().state());
     return Math.max(tableBytes, Math.min(limitBytes, tableBytes + changeBytes));
   }
 

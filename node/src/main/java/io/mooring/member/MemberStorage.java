@@ -1,6 +1,6 @@
 package io.mooring.member;
 
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineListener;
@@ -21,7 +21,9 @@ import io.mooring.snapshot.StandbySpace;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** A member's open data directory, Raft log and storage engine. {@link StorageStart} opens them. */
+/**
+ * A member's open data directory, Raft log and storage engine. {@link StorageOpener} opens them.
+ */
 public final class MemberStorage implements Environment.Storage {
 
   private final Host host;
@@ -29,12 +31,12 @@ public final class MemberStorage implements Environment.Storage {
   private final ConfiguredEngine configured;
   private final Bootstrap bootstrap;
   private final DataDirectory directory;
-  private final DirectoryRecords directories;
+  private final DirectoryFileWriter directories;
   private final SegmentLog log;
 
   private final EngineEvents engineEvents;
   private final PinRegistry pins;
-  private final StartVerification verification;
+  private final StartupVerifier verification;
   private final boolean blank;
   private final long replayIndex;
 
@@ -46,12 +48,12 @@ public final class MemberStorage implements Environment.Storage {
       MemberMemory memory,
       Bootstrap bootstrap,
       DataDirectory directory,
-      DirectoryRecords directories,
+      DirectoryFileWriter directories,
       SegmentLog log,
       MvccEngine engine,
       EngineEvents engineEvents,
       PinRegistry pins,
-      StartVerification verification) {
+      StartupVerifier verification) {
     this.host = host;
     this.memory = memory;
     this.configured = memory.engine();
@@ -82,14 +84,14 @@ public final class MemberStorage implements Environment.Storage {
   }
 
   /** Returns the data directory IDs of this member and its peers. */
-  DirectoryRecords directories() {
+  DirectoryFileWriter directories() {
     return directories;
   }
 
   /**
    * Whether the directory had no data at startup: no entry from a leader and no restored backup.
    */
-  boolean wasBlank() {
+  boolean wasEmpty() {
     return blank;
   }
 
@@ -98,7 +100,7 @@ public final class MemberStorage implements Environment.Storage {
     return replayIndex;
   }
 
-  StartVerification verification() {
+  StartupVerifier verification() {
     return verification;
   }
 
@@ -108,12 +110,12 @@ public final class MemberStorage implements Environment.Storage {
 
   @Override
   public @Nullable Configuration joining() {
-    return bootstrap.joining();
+    return bootstrap.joinConfiguration();
   }
 
   @Override
   public EngineListener successorListener() {
-    return engineEvents.ofSuccessors();
+    return engineEvents.successorListener();
   }
 
   @Override
@@ -129,7 +131,7 @@ public final class MemberStorage implements Environment.Storage {
   /**
    * Drops the reference to the engine, so that its memory is freed when the replica replaces it.
    */
-  void forgetEngine() {
+  void dropEngineReference() {
     engine = null;
   }
 
@@ -166,13 +168,13 @@ public final class MemberStorage implements Environment.Storage {
   }
 
   @Override
-  public DiskSpace.Disk engineDisk() {
-    return host.hooks().disk(DiskSpace.Disk.of(DataFile.MEMBER.in(directory.root())));
+  public DiskSpaceMonitor.Disk engineDisk() {
+    return host.hooks().disk(DiskSpaceMonitor.Disk.of(DataFile.MEMBER.in(directory.root())));
   }
 
   @Override
-  public DiskSpace.Disk logDisk() {
-    return host.hooks().disk(DiskSpace.Disk.of(directory.log()));
+  public DiskSpaceMonitor.Disk logDisk() {
+    return host.hooks().disk(DiskSpaceMonitor.Disk.of(directory.log()));
   }
 
   /** Returns the directory for temporary files, which are deleted as soon as they are opened. */
@@ -215,7 +217,7 @@ public final class MemberStorage implements Environment.Storage {
     release(verification, directory);
   }
 
-  static void release(StartVerification verification, DataDirectory directory) {
+  static void release(StartupVerifier verification, DataDirectory directory) {
     verification.stopped();
     directory.close();
   }

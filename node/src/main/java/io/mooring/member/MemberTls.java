@@ -1,16 +1,16 @@
 package io.mooring.member;
 
-import io.mooring.base.Dangers;
+import io.mooring.base.HealthWarnings;
 import io.mooring.base.MemberUrl;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.ConfigException;
 import io.mooring.config.DialectSettings;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.TlsSettings;
 import io.mooring.eventloop.FatalHandler;
-import io.mooring.net.tls.Tls;
 import io.mooring.net.tls.TlsConfig;
 import io.mooring.net.tls.TlsException;
+import io.mooring.net.tls.TlsSupport;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Instant;
@@ -25,29 +25,29 @@ import org.slf4j.LoggerFactory;
  * @param clients for the client and metrics URLs
  * @param peers for the peer URLs and for connections to other members
  */
-public record MemberTls(Tls clients, Tls peers) {
+public record MemberTls(TlsSupport clients, TlsSupport peers) {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberTls.class);
 
   /**
    * Reads all certificates and keys.
    *
-   * @throws StartException if a file is unusable; names its setting
+   * @throws StartupException if a file is unusable; names its setting
    */
   static MemberTls open(NodeConfig config) {
     return new MemberTls(read(config.tls().clients()), read(config.tls().peers()));
   }
 
   /** Reads either the client or the peer certificates and keys. Throws like {@link #open}. */
-  public static Tls read(TlsConfig side) {
+  public static TlsSupport read(TlsConfig side) {
     try {
-      return new Tls(side, Instant::now);
+      return new TlsSupport(side, Instant::now);
     } catch (TlsException e) {
-      throw new StartException(refusal(e));
+      throw new StartupException(errorMessage(e));
     }
   }
 
-  static String refusal(TlsException fault) {
+  static String errorMessage(TlsException fault) {
     return String.valueOf(
         ConfigException.file(fault.setting(), fault.value(), fault.rule()).getMessage());
   }
@@ -55,14 +55,14 @@ public record MemberTls(Tls clients, Tls peers) {
   /**
    * Starts watching the certificate files for changes.
    *
-   * @throws StartException if a self-signed certificate cannot be saved
+   * @throws StartupException if a self-signed certificate cannot be saved
    */
-  void start(NodeConfig config, Dangers dangers, FatalHandler fatal) {
+  void start(NodeConfig config, HealthWarnings warnings, FatalHandler fatal) {
     TlsSettings settings = config.tls();
-    warnOfPlain("listen-client-urls", config.urls().listenClient(), settings.clients());
-    warnOfPlain("listen-client-http-urls", config.urls().listenHttp(), settings.clients());
-    warnOfPlain("listen-peer-urls", config.urls().listenPeer(), settings.peers());
-    checkDialects(config, dangers);
+    warnIfPlaintext("listen-client-urls", config.urls().listenClient(), settings.clients());
+    warnIfPlaintext("listen-client-http-urls", config.urls().listenHttp(), settings.clients());
+    warnIfPlaintext("listen-peer-urls", config.urls().listenPeer(), settings.peers());
+    checkDialects(config, warnings);
     if (settings.clients().hasCertificate()) {
       LOG.info("TLS provider for client connections: {}", clients.provider());
     }
@@ -73,11 +73,11 @@ public record MemberTls(Tls clients, Tls peers) {
       clients.start(fatal);
       peers.start(fatal);
     } catch (IOException e) {
-      throw new StartException("auto-tls: cannot save the certificate: " + e);
+      throw new StartupException("auto-tls: cannot save the certificate: " + e);
     }
   }
 
-  private static void warnOfPlain(String flag, List<URI> urls, TlsConfig tls) {
+  private static void warnIfPlaintext(String flag, List<URI> urls, TlsConfig tls) {
     for (URI url : urls) {
       if (tls.hasCertificate() && !MemberUrl.isSecure(url)) {
         LOG.warn(
@@ -90,20 +90,20 @@ public record MemberTls(Tls clients, Tls peers) {
    * Warns of plaintext compatibility API listeners. The migration guides use a plaintext address
    * regardless of how the client URLs are secured.
    */
-  private static void checkDialects(NodeConfig config, Dangers dangers) {
-    Dangers.Danger danger =
-        dangers.declare("plain-listener", "A listener without TLS bypasses client certificates");
+  private static void checkDialects(NodeConfig config, HealthWarnings warnings) {
+    HealthWarnings.HealthWarning warning =
+        warnings.declare("plain-listener", "A listener without TLS bypasses client certificates");
     TlsConfig clients = config.tls().clients();
     List<String> plain = new ArrayList<>();
     for (DialectSettings dialect : config.dialects()) {
       if (clients.trust().authorities() == null) {
-        warnOfPlain(dialect.flag(), List.of(dialect.listen()), clients);
+        warnIfPlaintext(dialect.flag(), List.of(dialect.listen()), clients);
       } else if (!MemberUrl.isSecure(dialect.listen())) {
         plain.add("--" + dialect.flag());
       }
     }
     if (!plain.isEmpty()) {
-      danger.raise(
+      warning.raise(
           "Client certificates are required, except on "
               + String.join(" and ", plain)
               + ". Unless authentication is enabled, anyone who can reach that port can read and"

@@ -2,16 +2,16 @@ package io.mooring.member;
 
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.error.EtcdException;
-import io.mooring.base.Dangers;
+import io.mooring.base.HealthWarnings;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.UnknownSetting;
+import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.ClientShares;
 import io.mooring.eventloop.Clock;
-import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.cluster.MemberNames;
 import io.mooring.member.bootstrap.AutoBootstrap;
@@ -20,11 +20,11 @@ import io.mooring.member.bootstrap.SrvDiscovery;
 import io.mooring.member.bootstrap.TokenDiscovery;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.listeners.InternalListeners;
-import io.mooring.metrics.Registrar;
+import io.mooring.metrics.MetricsRegistrar;
 import io.mooring.net.dial.SrvResolver;
 import io.mooring.net.http.ClientConnections;
 import io.mooring.raft.RaftVerticle;
-import io.mooring.read.Readers;
+import io.mooring.read.ReaderThreads;
 import io.mooring.replica.Environment;
 import io.mooring.replica.RestoredReplica;
 import io.vertx.core.Handler;
@@ -44,7 +44,7 @@ final class OpenedMember {
 
   final NodeConfig config;
   final Host host;
-  final FirstFault fatal;
+  final MemberFatalHandler fatal;
   final Loops loops;
   final MemberTls tls;
   final MemberStorage storage;
@@ -52,21 +52,21 @@ final class OpenedMember {
   final Clock clock;
   final MemoryLedger ledger;
   final ClientShares shares;
-  final Readers readers;
+  final ReaderThreads readers;
   final RestoredReplica restored;
   final MemberNames names;
-  final Registrar metrics = new Registrar();
-  final Dangers dangers = new Dangers();
+  final MetricsRegistrar metrics = new MetricsRegistrar();
+  final HealthWarnings warnings = new HealthWarnings();
 
   private final RaftVerticle<MemberCore> raft;
 
   /**
    * Starts the threads and opens the data directory, repairing it first if necessary.
    *
-   * @throws StartException if a file or setting is unusable, which it names; nothing is left open
+   * @throws StartupException if a file or setting is unusable, which it names; nothing is left open
    */
   static OpenedMember open(NodeConfig config, Host host, MemberTls tls) {
-    FirstFault fatal = new FirstFault(host);
+    MemberFatalHandler fatal = new MemberFatalHandler(host);
     NodeConfig.Keepalive keepalive = config.keepalive();
     ClientConnections connections =
         new ClientConnections(
@@ -89,21 +89,22 @@ final class OpenedMember {
    * Opens the member, repairing any corruption that an earlier run marked or that opening finds.
    */
   private static OpenedMember openRepaired(
-      NodeConfig config, Host host, Loops loops, MemberTls tls, FirstFault fatal) {
-    Repair repair = new Repair(config, host, loops, tls, fatal);
+      NodeConfig config, Host host, Loops loops, MemberTls tls, MemberFatalHandler fatal) {
+    StartupRepair repair = new StartupRepair(config, host, loops, tls, fatal);
     while (true) {
       repair.run(); // throws on a second corruption, which ends this loop
       try {
         return new OpenedMember(config, host, loops, tls, fatal);
       } catch (RuntimeException e) {
-        if (fatal.happened() || !repair.isDue()) {
+        if (fatal.hasFailed() || !repair.isNeeded()) {
           throw e;
         }
       }
     }
   }
 
-  private OpenedMember(NodeConfig config, Host host, Loops loops, MemberTls tls, FirstFault fatal) {
+  private OpenedMember(
+      NodeConfig config, Host host, Loops loops, MemberTls tls, MemberFatalHandler fatal) {
     this.config = config;
     this.host = host;
     this.loops = loops;
@@ -112,14 +113,14 @@ final class OpenedMember {
     clock = host.hooks().clock();
     SrvDiscovery dns = new SrvDiscovery(SrvResolver.SYSTEM);
     storage =
-        StorageStart.open(
+        StorageOpener.open(
             config,
             host,
             given -> TokenDiscovery.resolve(dns.resolve(given), host.closing()),
             ClusterProbe.overPeerUrls(loops.caller(), tls.peers()),
             new AutoBootstrap(
                 config, loops.peer(), loops.files(), tls.peers(), tls.clients(), host.closing()),
-            probes -> listenForMonitors(loops.peer(), config, tls, probes),
+            probes -> startMetricsListeners(loops.peer(), config, tls, probes),
             loops.files(),
             fatal);
     Identity identity = storage.identity();
@@ -134,7 +135,7 @@ final class OpenedMember {
     ledger = storage.memory().ledger();
     shares = new ClientShares(ledger, loops.connections()::maxConnections);
     readers =
-        new Readers(
+        new ReaderThreads(
             Math.max(2, host.resources().processors()), ledger.account(MemoryUse.WAITING_READS));
     try {
       restored = restore();
@@ -149,9 +150,9 @@ final class OpenedMember {
         new RaftVerticle<>(fatal, (raftLoop, linkLoop) -> new MemberCore(this, raftLoop, linkLoop));
   }
 
-  static InternalListeners listenForMonitors(
+  static InternalListeners startMetricsListeners(
       VertxLoop loop, NodeConfig config, MemberTls tls, Handler<HttpServerRequest> pages) {
-    return Futures.await(
+    return BlockingFutures.await(
         InternalListeners.start(loop, config.urls().listenMetrics(), tls.clients(), pages),
         "starting the metrics listeners");
   }
@@ -159,21 +160,21 @@ final class OpenedMember {
   private RestoredReplica restore() {
     Environment environment =
         new Environment(
-            loops.ofReplica(readers),
+            loops.replicaThreads(readers),
             clock,
             new Environment.Memory(
                 ledger,
                 MemoryUse.REVISION.limitBytes(host.resources().heapBytes()),
                 storage.memory()::unlentRevisionBytes),
             storage,
-            new ComparisonRecords(storage.directory(), loops),
-            dangers,
+            new StateComparisonStore(storage.directory(), loops),
+            warnings,
             fatal);
     SpaceQuota quota = storage.quota(config.limits().quotaBytes()).lentTo(shares);
     RestoredReplica replica =
         new RestoredReplica(
             environment,
-            ConsensusSettings.ofReplica(config, host.resources(), info.memberId(), quota));
+            ConsensusSettings.replicaConfig(config, host.resources(), info.memberId(), quota));
     storage.engineEvents().bind(replica.apply());
     storage.memory().lendIdleStore(replica.apply()::view, replica::standbyHeapBytes);
     return replica;
@@ -186,7 +187,7 @@ final class OpenedMember {
    */
   MemberCore join() {
     reportUnknownSettings();
-    tls.start(config, dangers, fatal);
+    tls.start(config, warnings, fatal);
     loops.deploy(raft, "Raft");
     MemberCore core = raft.parts();
     core.start();
@@ -199,7 +200,8 @@ final class OpenedMember {
    * @throws EtcdException after {@link #abort}
    */
   void awaitServing() {
-    Futures.awaitWithoutLimit(fatal.or(raft.serving()), "replaying the Raft log");
+    BlockingFutures.awaitWithoutLimit(
+        fatal.failOnFatalError(raft.serving()), "replaying the Raft log");
   }
 
   /** Aborts a startup in progress and speeds up {@link #close}. Thread-safe. */
@@ -207,7 +209,7 @@ final class OpenedMember {
     raft.abort();
   }
 
-  /** See {@link Exclusion#afterFailedStart}. */
+  /** See {@link ExclusionHandler#afterFailedStart}. */
   void afterFailedStart() {
     if (raft.isBuilt()) {
       raft.parts().exclusion.afterFailedStart();
@@ -233,23 +235,23 @@ final class OpenedMember {
         .then("stopping the threads", loops::close)
         .then("stopping the TLS threads", tls::close)
         .then("releasing the data directory", storage::release)
-        .end();
+        .throwIfFailed();
   }
 
   /** Every console user can see health warnings, so this one quotes nothing from the settings. */
   private void reportUnknownSettings() {
-    Dangers.Danger danger =
-        dangers.declare("unknown-setting", "An unknown setting is being ignored");
+    HealthWarnings.HealthWarning warning =
+        warnings.declare("unknown-setting", "An unknown setting is being ignored");
     if (config.unknownSettings().isEmpty()) {
       return;
     }
     String meant =
         config.unknownSettings().stream()
-            .map(UnknownSetting::meant)
+            .map(UnknownSetting::suggestion)
             .filter(Objects::nonNull)
             .distinct()
             .collect(Collectors.joining(", "));
-    danger.raise(
+    warning.raise(
         (meant.isEmpty() ? "" : "Did you mean " + meant + "? ")
             + "The startup log and mooring config check list each unknown setting. Correct or"
             + " remove it, then restart the member."

@@ -1,15 +1,15 @@
 package io.mooring.member;
 
-import io.mooring.base.Dangers;
+import io.mooring.base.HealthWarnings;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Dependents;
 import io.mooring.catalogue.control.CatalogueService;
-import io.mooring.catalogue.control.ControlKeys;
 import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.catalogue.control.OverrideWriter;
 import io.mooring.catalogue.store.Transactions;
 import io.mooring.config.DialectSettings;
 import io.mooring.config.NodeConfig;
-import io.mooring.console.HeldLeases;
+import io.mooring.console.HeldLeasesQuery;
 import io.mooring.dialect.Dialect;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.DialectMeter;
@@ -30,19 +30,19 @@ import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.read.ReaderPool;
 import io.mooring.registry.api.CatalogueApi;
 import io.mooring.registry.api.CatalogueRoutes;
-import io.mooring.registry.api.Controls;
 import io.mooring.registry.api.DepartureSync;
-import io.mooring.registry.api.Registrations;
-import io.mooring.registry.leader.Duties;
+import io.mooring.registry.api.OverrideHandlers;
+import io.mooring.registry.api.RegistrationHandlers;
 import io.mooring.registry.leader.MemberSurvey;
 import io.mooring.registry.leader.RegistrySettings;
+import io.mooring.registry.leader.TaskAssignment;
 import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpPipeline;
 import io.mooring.registry.web.HttpTraffic;
 import io.mooring.registry.web.WebApi;
 import io.mooring.service.ServiceFactory;
-import io.mooring.service.call.PasswordLogins;
-import io.mooring.service.inquiry.Inquiries;
+import io.mooring.service.call.CredentialCache;
+import io.mooring.service.inquiry.PeerQueries;
 import io.mooring.watch.WatchHub;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -56,7 +56,7 @@ final class RegistryParts {
 
   private final Catalogue catalogue;
   private final ProbePolicy policy;
-  private final PasswordLogins logins;
+  private final CredentialCache logins;
   private final RegistryVerticle verticle;
   private final AtomicInteger streams = new AtomicInteger();
   private final ServiceFactory services;
@@ -66,20 +66,20 @@ final class RegistryParts {
   private final Map<String, Dialect.ApiFactory> apis = new LinkedHashMap<>();
   private final HttpMemory budget;
   private final HttpTraffic traffic;
-  private final Duties duties;
+  private final TaskAssignment duties;
   private final DepartureSync departures;
   private final HostResolver dialectResolver = HostResolver.ofSystem();
-  private final Map<String, ControlKeys.Undrainer> undrainers = Dialect.undrainers();
+  private final Map<String, OverrideWriter.Undrainer> undrainers = Dialect.undrainers();
   private final DialectMeter requests = new DialectMeter();
 
   RegistryParts(
       MemberCore core,
       Catalogue catalogue,
       ServiceFactory services,
-      PasswordLogins logins,
+      CredentialCache logins,
       ReaderPool readers,
       HttpTraffic traffic,
-      Supplier<Inquiries> inquiries) {
+      Supplier<PeerQueries> inquiries) {
     this.traffic = traffic;
     this.catalogue = catalogue;
     this.services = services;
@@ -94,7 +94,7 @@ final class RegistryParts {
             HostResolver.ofSystem()); // separate, so that hung lookups never delay peers
     this.logins = logins;
     this.budget = new HttpMemory(opened.ledger);
-    this.duties = new Duties(opened.info.memberId(), core.raft()::status);
+    this.duties = new TaskAssignment(opened.info.memberId(), core.raft()::status);
     CheckMeter meter = new CheckMeter();
     MemberSurvey.Cluster cluster =
         new MemberSurvey.Cluster(
@@ -111,13 +111,13 @@ final class RegistryParts {
                 meter,
                 RegistrySettings.of(opened.config),
                 holds(readers),
-                opened.dangers));
+                opened.warnings));
     CatalogueMetrics.register(
         opened.metrics, catalogue, streams::get, () -> core.apply().view().auth().enabled());
     CatalogueMetrics.registerMemory(opened.metrics, budget);
     CatalogueMetrics.registerChecks(opened.metrics, meter);
     HttpMetrics.register(opened.metrics, traffic);
-    reportEndlessHistory();
+    warnIfCompactionDisabled();
     reportFullCatalogue();
     for (DialectSettings settings : opened.config.dialects()) {
       Dialect dialect = Dialect.named(settings.name());
@@ -129,8 +129,8 @@ final class RegistryParts {
     }
   }
 
-  private RegistryVerticle.Holds holds(ReaderPool readers) {
-    return new RegistryVerticle.Holds(
+  private RegistryVerticle.GuardParts holds(ReaderPool readers) {
+    return new RegistryVerticle.GuardParts(
         opened.config.limits().guardedPrefixes(),
         core.replica().outages(),
         new Dependents(Dialect.formats()),
@@ -142,31 +142,31 @@ final class RegistryParts {
    * Warns if compaction is disabled on a registry. Users of the etcd API know about compaction, but
    * someone who has enabled a registry feature may not.
    */
-  private void reportEndlessHistory() {
+  private void warnIfCompactionDisabled() {
     NodeConfig config = opened.config;
-    Dangers.Danger danger =
-        opened.dangers.declare("no-compaction", "Automatic compaction is disabled");
+    HealthWarnings.HealthWarning warning =
+        opened.warnings.declare("no-compaction", "Automatic compaction is disabled");
     boolean isRegistry =
         !config.dialects().isEmpty() || !config.catalogue().probedNetworks().isEmpty();
     NodeConfig.Compaction compaction = config.compaction();
     if (isRegistry && compaction.mode() == NodeConfig.CompactionMode.OFF && !compaction.bySpace()) {
-      danger.raise(
+      warning.raise(
           "Every registration and status change is kept until the disk is full. Start the members"
               + " with --preset registry, or set --auto-compaction-retention.");
     }
   }
 
   private void reportFullCatalogue() {
-    Dangers.Danger danger =
-        opened.dangers.declare("catalogue-full", "The service catalog is nearly full");
+    HealthWarnings.HealthWarning warning =
+        opened.warnings.declare("catalogue-full", "The service catalog is nearly full");
     catalogue.addListener(
         () -> {
           if (catalogue.view().shares().isOnReserve()) {
-            danger.raise(
+            warning.raise(
                 "New instances are rejected in any namespace that exceeds its share. Deregister"
                     + " instances, or increase --catalogue-max-bytes or the heap.");
           } else {
-            danger.clear();
+            warning.clear();
           }
         });
   }
@@ -188,7 +188,7 @@ final class RegistryParts {
   /** Creates the catalog API's service on a watch hub's event loop. */
   CatalogueService catalogueService(WatchHub hub, ServiceFactory.Services own) {
     return new CatalogueService(
-        opened.info, core.raft(), own.access(), services.leaseClient(hub.loop()));
+        opened.info, core.raft(), own.access(), services.renewalForwarder(hub.loop()));
   }
 
   /** Creates a registrar for an event loop, with its own service instances. */
@@ -200,7 +200,7 @@ final class RegistryParts {
         catalogue,
         own.access(),
         new Transactions(services.localClient(own)),
-        services.leaseClient(loop),
+        services.renewalForwarder(loop),
         services.minTtlSeconds());
   }
 
@@ -209,17 +209,19 @@ final class RegistryParts {
       VertxLoop loop,
       CatalogueService service,
       ReaderPool readers,
-      HeldLeases held,
+      HeldLeasesQuery held,
       CallDispatcher calls) {
     InstanceRegistrar registrar = registrar(loop);
     return new CatalogueRoutes.Handlers(
         new CatalogueApi(
             loop,
-            new CatalogueApi.Shared(catalogue, readers, budget, held::ask, departures, streams),
+            new CatalogueApi.Shared(
+                catalogue, readers, budget, held::queryLeader, departures, streams),
             service,
             calls),
-        new Controls(loop, catalogue, service, registrar, new ControlKeys(registrar, undrainers)),
-        new Registrations(loop, catalogue, service, registrar, policy));
+        new OverrideHandlers(
+            loop, catalogue, service, registrar, new OverrideWriter(registrar, undrainers)),
+        new RegistrationHandlers(loop, catalogue, service, registrar, policy));
   }
 
   /** Builds the compatibility API servers for a client event loop, keyed by name. */

@@ -1,10 +1,10 @@
 package io.mooring.member;
 
 import io.mooring.api.error.EtcdException;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.FatalHandler;
-import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
 import io.mooring.health.RegistryVerticle;
 import io.mooring.registry.dns.DnsServer;
@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member that {@link MemberStart} has started and that is serving. A process may run any number
+ * A member that {@link MemberStartup} has started and that is serving. A process may run any number
  * of them. One thread starts and closes a member. It must not be an event loop, because both calls
  * block.
  */
@@ -54,7 +54,7 @@ public final class RunningMember implements AutoCloseable {
    *
    * @param fatal called when the member has failed and cannot continue; {@link #close} must still
    *     be called
-   * @throws StartException if the member cannot start; nothing is left open
+   * @throws StartupException if the member cannot start; nothing is left open
    */
   public static RunningMember start(NodeConfig config, FatalHandler fatal) {
     return start(config, fatal, abort -> {}, () -> {});
@@ -81,7 +81,7 @@ public final class RunningMember implements AutoCloseable {
       Consumer<Runnable> checked,
       Runnable removed,
       Hooks hooks) {
-    return MemberStart.run(
+    return MemberStartup.run(
         config, Host.process(fatal, removed, hooks), opened -> checked.accept(opened::abort));
   }
 
@@ -103,9 +103,10 @@ public final class RunningMember implements AutoCloseable {
   public Future<Boolean> settled() {
     Loop caller = core.loops().caller();
     return registry
-        .probed(caller)
+        .whenProbed(caller)
         .compose(probed -> tasks.settled(caller))
-        .compose(led -> led ? registry.settled(caller).map(true) : Future.succeededFuture(false));
+        .compose(
+            led -> led ? registry.whenSettled(caller).map(true) : Future.succeededFuture(false));
   }
 
   /** Returns whether a large delete is running. */
@@ -121,7 +122,8 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /**
-   * Stops the member in the order that {@link MemberStart} describes. A second call has no effect.
+   * Stops the member in the order that {@link MemberStartup} describes. A second call has no
+   * effect.
    *
    * @throws RuntimeException the first failure, with the others as suppressed exceptions; the
    *     remaining components are still closed
@@ -141,7 +143,7 @@ public final class RunningMember implements AutoCloseable {
   private void stop(Runnable handOver) {
     if (!closed) {
       closed = true;
-      parts.closeAll(handOver).end();
+      parts.closeAll(handOver).throwIfFailed();
     }
   }
 
@@ -149,8 +151,9 @@ public final class RunningMember implements AutoCloseable {
   private void transferLeadership() {
     OpenedMember opened = core.opened;
     try {
-      Futures.await(
-              opened.fatal.or(core.replica().handOver(opened.loops.caller())),
+      BlockingFutures.await(
+              opened.fatal.failOnFatalError(
+                  core.replica().transferLeadership(opened.loops.caller())),
               "transferring leadership")
           .ifPresent(id -> LOG.info("leadership transferred to {}", opened.names.of(id)));
     } catch (EtcdException e) {

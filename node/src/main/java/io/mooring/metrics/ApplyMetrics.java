@@ -20,7 +20,7 @@ public final class ApplyMetrics {
   private ApplyMetrics() {}
 
   /** Registers the metrics. Call before the log replay, because changes are counted from now on. */
-  public static void register(Registrar metrics, ApplyDriver apply) {
+  public static void register(MetricsRegistrar metrics, ApplyDriver apply) {
     ChangeCounter changes = new ChangeCounter();
     apply.addEventSink(changes);
     metrics.counter("etcd_mvcc_put_total", "Total number of puts applied.", changes.puts::sum);
@@ -34,41 +34,41 @@ public final class ApplyMetrics {
     metrics.histograms(
         "etcd_server_apply_duration_seconds",
         "Latency of applying a committed request.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         new String[] {"version", "op", "success"},
         all ->
             meter.forEachKind(
                 (kind, durations) -> {
                   if (kind != Command.BodyCase.BODY_NOT_SET) {
                     String op = RequestMetrics.typeName(kind);
-                    all.show(List.of(durations.succeeded), "v3", op, "true");
-                    all.show(List.of(durations.failed), "v3", op, "false");
+                    all.add(List.of(durations.succeeded), "v3", op, "true");
+                    all.add(List.of(durations.failed), "v3", op, "false");
                   }
                 }));
     metrics.counter(
         "etcd_server_slow_apply_total",
         "Total number of requests that took longer than warning-apply-duration to apply.",
-        meter.slow::sum);
+        meter.slowCommands::sum);
     metrics.histogram(
         "mooring_engine_commit_duration_seconds",
         "Latency of storage engine commits, including time spent waiting for the backlog.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         meter.commitNs);
     metrics.histogram(
         "mooring_apply_turn_duration_seconds",
         "Duration of each apply thread iteration (entries, commits or maintenance), which blocks"
             + " later writes.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         meter.turnNs);
     compactions(metrics, meter);
   }
 
   /** Compaction runs in slices between writes, so the pauses that etcd measures never happen. */
-  private static void compactions(Registrar metrics, ApplyMeter meter) {
+  private static void compactions(MetricsRegistrar metrics, ApplyMeter meter) {
     metrics.histogram(
         "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
         "Duration of compactions.",
-        Registrar.AS_IS,
+        MetricsRegistrar.AS_IS,
         meter.compactionMs);
     metrics.gauge(
         "etcd_debugging_mvcc_db_compaction_last",
@@ -83,7 +83,7 @@ public final class ApplyMetrics {
     metrics.histogram(
         "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
         "Always empty; exported for etcd compatibility.",
-        Registrar.AS_IS,
+        MetricsRegistrar.AS_IS,
         Histogram.doubling(1, 13));
     metrics.histogram(
         "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",

@@ -8,7 +8,7 @@ public final class AuditMetrics {
   private AuditMetrics() {}
 
   /** Registers the metrics. Only called if the member has an audit log. */
-  public static void register(Registrar metrics, AuditFile file) {
+  public static void register(MetricsRegistrar metrics, AuditFile file) {
     metrics.counter(
         "mooring_audit_lines_total",
         "Total number of changes written to the audit log.",

@@ -1,9 +1,9 @@
 package io.mooring.metrics;
 
 import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.InstanceFilter;
 import io.mooring.catalogue.Namespace;
-import io.mooring.catalogue.Problem;
-import io.mooring.catalogue.Selection;
+import io.mooring.catalogue.ServiceProblem;
 import io.mooring.dialect.DialectMeter;
 import io.mooring.health.CheckMeter;
 import io.mooring.registry.web.HttpMemory;
@@ -31,7 +31,10 @@ public final class CatalogueMetrics {
    *     credentials, which a scrape doesn't have
    */
   public static void register(
-      Registrar metrics, Catalogue catalogue, IntSupplier streams, BooleanSupplier usersEnabled) {
+      MetricsRegistrar metrics,
+      Catalogue catalogue,
+      IntSupplier streams,
+      BooleanSupplier usersEnabled) {
     metrics.gauge(
         PREFIX + "services",
         "Number of services in the catalog.",
@@ -47,7 +50,7 @@ public final class CatalogueMetrics {
     metrics.gauge(
         PREFIX + "control_keys",
         "Number of drain and weight overrides.",
-        () -> catalogue.view().controls().size());
+        () -> catalogue.view().overrides().size());
     metrics.gauge(
         PREFIX + "bytes", "Estimated heap usage of the catalog.", () -> catalogue.view().bytes());
     metrics.gauge(
@@ -59,7 +62,7 @@ public final class CatalogueMetrics {
     metrics.counter(
         PREFIX + "refused_registrations_total",
         "Total number of registrations rejected because their namespace exceeded its share.",
-        catalogue.admissions()::refusals);
+        catalogue.admissions()::rejections);
     metrics.gauge(PREFIX + "streams", "Number of open catalog change streams.", streams::getAsInt);
     metrics.counter(
         PREFIX + "changes_total",
@@ -80,47 +83,48 @@ public final class CatalogueMetrics {
 
   /** Only the default namespace has zero-valued series, because other namespaces come and go. */
   private static void showProblems(
-      Catalogue catalogue, boolean hideNames, Registrar.Series series) {
+      Catalogue catalogue, boolean hideNames, MetricsRegistrar.Series series) {
     Map<List<String>, Integer> counts = new HashMap<>();
-    for (Problem.Kind kind : Problem.Kind.values()) {
+    for (ServiceProblem.Kind kind : ServiceProblem.Kind.values()) {
       counts.put(List.of(Namespace.DEFAULT.name(), kind.text()), 0);
     }
-    for (Problem problem :
-        Problem.allOf(catalogue.view(), Selection.of(keys -> true), catalogue.unixMs())) {
+    for (ServiceProblem problem :
+        ServiceProblem.allOf(
+            catalogue.view(), InstanceFilter.of(keys -> true), catalogue.unixMs())) {
       Namespace namespace = problem.service().namespace();
       String label = hideNames && !namespace.isDefault() ? OTHER_NAMESPACES : namespace.name();
       counts.merge(List.of(label, problem.kind().text()), 1, Integer::sum);
     }
-    counts.forEach((labels, count) -> series.show(count, labels.toArray(String[]::new)));
+    counts.forEach((labels, count) -> series.add(count, labels.toArray(String[]::new)));
   }
 
   /** Registers the metrics for the memory that the HTTP APIs share. */
-  public static void registerMemory(Registrar metrics, HttpMemory budget) {
+  public static void registerMemory(MetricsRegistrar metrics, HttpMemory budget) {
     metrics.gauges(
         "mooring_http_memory_bytes",
         "Heap used for requests and caches by the catalog, the console, and the Consul and Eureka"
             + " APIs.",
         new String[] {"use"},
         series -> {
-          series.show(budget.requestBytes(), "requests");
-          series.show(budget.cache().bytes(), "cache");
+          series.add(budget.requestBytes(), "requests");
+          series.add(budget.cache().bytes(), "cache");
         });
     metrics.counter(
         "mooring_http_memory_refusals_total",
         "Total number of catalog, console, Consul and Eureka requests rejected for lack of memory.",
-        budget::refusals);
+        budget::rejections);
   }
 
   /** Registers the health check metrics. */
-  public static void registerChecks(Registrar metrics, CheckMeter meter) {
+  public static void registerChecks(MetricsRegistrar metrics, CheckMeter meter) {
     metrics.counters(
         "mooring_health_probes_total",
         "Total number of instance probes run as leader, by result: passed, failed or skipped.",
         new String[] {"result"},
         series -> {
-          series.show(meter.passed.sum(), "passed");
-          series.show(meter.failed.sum(), "failed");
-          series.show(meter.skipped.sum(), "skipped");
+          series.add(meter.passed.sum(), "passed");
+          series.add(meter.failed.sum(), "failed");
+          series.add(meter.skipped.sum(), "skipped");
         });
     metrics.counter(
         "mooring_health_probes_overruled_total",
@@ -138,17 +142,17 @@ public final class CatalogueMetrics {
   }
 
   /** Registers the compatibility API metrics. */
-  public static void registerDialects(Registrar metrics, DialectMeter requests) {
+  public static void registerDialects(MetricsRegistrar metrics, DialectMeter requests) {
     metrics.counters(
         "mooring_dialect_query_rereads_total",
         "Total number of reads made by waiting blocking queries. Identical queries share one read.",
         new String[] {"dialect"},
-        series -> requests.forEachReread((dialect, count) -> series.show(count, dialect)));
+        series -> requests.forEachReread((dialect, count) -> series.add(count, dialect)));
     metrics.counters(
         "mooring_dialect_peer_refusals_total",
         "Total number of instances and changes rejected from Eureka peers. The server log"
             + " identifies them.",
         new String[] {"dialect"},
-        series -> requests.forEachPeerRefusal((dialect, count) -> series.show(count, dialect)));
+        series -> requests.forEachPeerRejection((dialect, count) -> series.add(count, dialect)));
   }
 }

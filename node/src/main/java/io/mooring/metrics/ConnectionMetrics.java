@@ -1,6 +1,6 @@
 package io.mooring.metrics;
 
-import io.mooring.net.grpc.LargeRequests;
+import io.mooring.net.grpc.LargeRequestQueue;
 import io.mooring.net.http.ClientConnections;
 
 /** Metrics for client connections and the large requests that they are sending. */
@@ -9,7 +9,7 @@ public final class ConnectionMetrics {
   private ConnectionMetrics() {}
 
   public static void register(
-      Registrar metrics, ClientConnections connections, LargeRequests requests) {
+      MetricsRegistrar metrics, ClientConnections connections, LargeRequestQueue requests) {
     metrics.gauge(
         "mooring_client_connections", "Number of open client connections.", connections::open);
     metrics.gauge(
@@ -20,7 +20,7 @@ public final class ConnectionMetrics {
         "mooring_client_connections_ended_total",
         "Total number of client connections rejected or closed by the server.",
         new String[] {"reason"},
-        series -> connections.forEachReason((reason, count) -> series.show(count, reason.label())));
+        series -> connections.forEachReason((reason, count) -> series.add(count, reason.label())));
     metrics.gauge(
         "mooring_large_requests_bytes",
         "Size of the large requests currently being received or processed.",

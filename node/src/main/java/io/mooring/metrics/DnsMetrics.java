@@ -7,17 +7,17 @@ public final class DnsMetrics {
 
   private DnsMetrics() {}
 
-  public static void register(Registrar metrics, DnsMeter meter) {
+  public static void register(MetricsRegistrar metrics, DnsMeter meter) {
     metrics.counters(
         "mooring_dns_responses_total",
         "Total number of DNS responses sent.",
         new String[] {"rcode"},
-        series -> meter.forEachRcode((rcode, count) -> series.show((double) count, rcode)));
+        series -> meter.forEachRcode((rcode, count) -> series.add((double) count, rcode)));
     metrics.counters(
         "mooring_dns_dropped_total",
         "Total number of DNS messages dropped, by reason: malformed, rate_limit or overload.",
         new String[] {"reason"},
-        series -> meter.forEachDropped((reason, count) -> series.show((double) count, reason)));
+        series -> meter.forEachDropped((reason, count) -> series.add((double) count, reason)));
     metrics.counter(
         "mooring_dns_truncated_total",
         "Total number of DNS responses truncated because of their size.",

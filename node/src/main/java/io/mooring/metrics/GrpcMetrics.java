@@ -22,7 +22,7 @@ public final class GrpcMetrics {
   /**
    * Registers the metrics. Every method and status code has a series from startup, initially zero.
    */
-  public static void register(Registrar metrics, GrpcStats stats) {
+  public static void register(MetricsRegistrar metrics, GrpcStats stats) {
     method(
         metrics, stats, "started", "Total number of RPCs started.", calls -> calls.started.sum());
     method(
@@ -46,11 +46,11 @@ public final class GrpcMetrics {
       metrics.histograms(
           "grpc_server_handling_seconds",
           "Latency of RPCs, from receipt of the headers to completion.",
-          Registrar.SECONDS,
+          MetricsRegistrar.SECONDS,
           METHOD_LABELS,
           all -> {
             for (GrpcMethod method : EtcdApi.METHODS) {
-              all.show(List.of(stats.method(method).handlingNs), labels(method));
+              all.add(List.of(stats.method(method).handlingNs), labels(method));
             }
           });
     }
@@ -69,23 +69,23 @@ public final class GrpcMetrics {
         series ->
             stats.forEachClient(
                 (version, requests) -> {
-                  series.show(requests.unary.sum(), "unary", version);
-                  series.show(requests.stream.sum(), "stream", version);
+                  series.add(requests.unary.sum(), "unary", version);
+                  series.add(requests.stream.sum(), "stream", version);
                 }));
     streamFailures(metrics, stats);
   }
 
   /** Send failures are always 0, because a client disconnect doesn't count as a stream failure. */
-  private static void streamFailures(Registrar metrics, GrpcStats stats) {
+  private static void streamFailures(MetricsRegistrar metrics, GrpcStats stats) {
     metrics.counters(
         "etcd_network_server_stream_failures_total",
         "Total number of streams closed by a send or receive failure.",
         new String[] {"Type", "API"},
         series -> {
-          series.show(receiveFailures(stats, "Watch/Watch"), "receive", "watch");
-          series.show(receiveFailures(stats, "Lease/LeaseKeepAlive"), "receive", "lease-keepalive");
-          series.show(0, "send", "watch");
-          series.show(0, "send", "lease-keepalive");
+          series.add(receiveFailures(stats, "Watch/Watch"), "receive", "watch");
+          series.add(receiveFailures(stats, "Lease/LeaseKeepAlive"), "receive", "lease-keepalive");
+          series.add(0, "send", "watch");
+          series.add(0, "send", "lease-keepalive");
         });
   }
 
@@ -98,7 +98,7 @@ public final class GrpcMetrics {
   }
 
   private static void method(
-      Registrar metrics,
+      MetricsRegistrar metrics,
       GrpcStats stats,
       String event,
       String help,
@@ -109,7 +109,7 @@ public final class GrpcMetrics {
         METHOD_LABELS,
         series -> {
           for (GrpcMethod method : EtcdApi.METHODS) {
-            series.show(value.applyAsLong(stats.method(method)), labels(method));
+            series.add(value.applyAsLong(stats.method(method)), labels(method));
           }
         });
   }
@@ -118,11 +118,11 @@ public final class GrpcMetrics {
     return new String[] {method.kind().label(), method.service(), method.name()};
   }
 
-  private static void handled(Registrar.Series series, GrpcStats stats) {
+  private static void handled(MetricsRegistrar.Series series, GrpcStats stats) {
     for (GrpcStatus status : GrpcStatus.values()) {
       String code = goName(status);
       for (GrpcMethod method : EtcdApi.METHODS) {
-        series.show(
+        series.add(
             stats.method(method).handled(status),
             method.kind().label(),
             method.service(),

@@ -9,7 +9,7 @@ public final class HttpMetrics {
 
   private HttpMetrics() {}
 
-  public static void register(Registrar metrics, HttpTraffic traffic) {
+  public static void register(MetricsRegistrar metrics, HttpTraffic traffic) {
     metrics.counters(
         "mooring_http_requests_total",
         "Total number of JSON, Consul and Eureka API requests, by type: list, read, write or"
@@ -18,7 +18,7 @@ public final class HttpMetrics {
         series ->
             traffic.forEachReply(
                 (reply, count) ->
-                    series.show(
+                    series.add(
                         (double) count,
                         reply.kind().api(),
                         reply.kind().type().label(),
@@ -27,12 +27,12 @@ public final class HttpMetrics {
         "mooring_http_request_duration_seconds",
         "Latency of successful JSON, Consul and Eureka API requests, excluding the wait time of"
             + " blocking queries.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         new String[] {"api", "type"},
         series ->
             traffic.forEachDuration(
                 (kind, durations) ->
-                    series.show(List.of(durations.succeeded), kind.api(), kind.type().label())));
+                    series.add(List.of(durations.succeeded), kind.api(), kind.type().label())));
     metrics.gauge(
         "mooring_http_watchers",
         "Number of open JSON API streams and waiting blocking queries.",
@@ -40,7 +40,8 @@ public final class HttpMetrics {
   }
 
   /** Registers the same response counts for the compatibility APIs only, without the type label. */
-  public static void registerDialects(Registrar metrics, HttpTraffic traffic, Set<String> names) {
+  public static void registerDialects(
+      MetricsRegistrar metrics, HttpTraffic traffic, Set<String> names) {
     metrics.counters(
         "mooring_dialect_requests_total",
         "Total number of Consul and Eureka API requests, by response code.",
@@ -49,7 +50,7 @@ public final class HttpMetrics {
           for (String name : names) {
             traffic
                 .countByStatus(name)
-                .forEach((status, count) -> series.show(count, name, status.toString()));
+                .forEach((status, count) -> series.add(count, name, status.toString()));
           }
         });
   }

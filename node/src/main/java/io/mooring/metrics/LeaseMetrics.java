@@ -16,7 +16,7 @@ public final class LeaseMetrics {
   private LeaseMetrics() {}
 
   /** Registers the state machine's lease metrics, which every member has. Counting starts now. */
-  public static void registerApplied(Registrar metrics, ApplyDriver apply) {
+  public static void registerApplied(MetricsRegistrar metrics, ApplyDriver apply) {
     LeaseCounter applied = new LeaseCounter();
     apply.addLeaseSink(applied);
     metrics.counter(
@@ -30,13 +30,13 @@ public final class LeaseMetrics {
     metrics.histogram(
         "etcd_debugging_lease_ttl_total",
         "Distribution of the TTLs of granted leases, in seconds.",
-        Registrar.AS_IS,
+        MetricsRegistrar.AS_IS,
         applied.ttlSeconds);
     metrics.gauge("mooring_leases", "Number of active leases.", () -> apply.view().leases().size());
   }
 
   /** Registers the renewal and expiry metrics, which only a leader updates. */
-  public static void registerClock(Registrar metrics, LeaseExpiry leases) {
+  public static void registerClock(MetricsRegistrar metrics, LeaseExpiry leases) {
     LeaseMeter meter = leases.meter();
     metrics.counter(
         "etcd_debugging_lease_renewed_total",
@@ -57,7 +57,7 @@ public final class LeaseMetrics {
     metrics.gauge(
         "mooring_leases_silent_members",
         "Number of members that the expiry guard considers unresponsive.",
-        leases::silentMembers);
+        leases::disconnectedMembers);
   }
 
   /** Counts grants and revocations. Updated by the apply thread; read by any thread. */

@@ -1,14 +1,14 @@
 package io.mooring.metrics;
 
 import io.mooring.auth.Logins;
-import io.mooring.service.call.PasswordLogins;
+import io.mooring.service.call.CredentialCache;
 
 /** Password authentication metrics. */
 public final class LoginMetrics {
 
   private LoginMetrics() {}
 
-  public static void register(Registrar metrics, Logins logins, PasswordLogins passwords) {
+  public static void register(MetricsRegistrar metrics, Logins logins, CredentialCache passwords) {
     metrics.gauge(
         "mooring_logins_waiting",
         "Number of authentication requests waiting for password hashing.",

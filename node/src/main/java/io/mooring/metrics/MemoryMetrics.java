@@ -14,7 +14,7 @@ public final class MemoryMetrics {
 
   private MemoryMetrics() {}
 
-  public static void register(Registrar metrics, MemoryLedger ledger) {
+  public static void register(MetricsRegistrar metrics, MemoryLedger ledger) {
     metrics.gauges(
         "mooring_memory_used_bytes",
         "Heap used by each memory account. Reserved accounts that are not measured report their"
@@ -22,7 +22,7 @@ public final class MemoryMetrics {
         ACCOUNT,
         series -> {
           for (MemoryUse use : MemoryUse.values()) {
-            series.show(ledger.usedBytes(use), use.label());
+            series.add(ledger.usedBytes(use), use.label());
           }
         });
     metrics.gauges(
@@ -31,7 +31,7 @@ public final class MemoryMetrics {
         ACCOUNT,
         series -> {
           for (MemoryUse use : MemoryUse.values()) {
-            series.show(ledger.account(use).capacityBytes(), use.label());
+            series.add(ledger.account(use).capacityBytes(), use.label());
           }
         });
     metrics.counters(
@@ -40,20 +40,20 @@ public final class MemoryMetrics {
         ACCOUNT,
         series -> {
           for (MemoryUse use : MemoryUse.values()) {
-            series.show(ledger.account(use).refusals(), use.label());
+            series.add(ledger.account(use).rejections(), use.label());
           }
         });
   }
 
   /** Registers the metrics for clients' long-lived resources and rejected requests. */
-  public static void registerShares(Registrar metrics, ClientShares shares) {
+  public static void registerShares(MetricsRegistrar metrics, ClientShares shares) {
     metrics.gauges(
         "mooring_client_share_held",
         "Amount of each resource in use by all clients.",
         RESOURCE,
         series -> {
           for (Resource resource : Resource.values()) {
-            series.show(shares.held(resource), resource.label());
+            series.add(shares.held(resource), resource.label());
           }
         });
     metrics.gauges(
@@ -63,7 +63,7 @@ public final class MemoryMetrics {
         RESOURCE,
         series -> {
           for (Resource resource : Resource.values()) {
-            series.show(shares.capacity(resource), resource.label());
+            series.add(shares.capacity(resource), resource.label());
           }
         });
     metrics.counters(
@@ -72,7 +72,7 @@ public final class MemoryMetrics {
         new String[] {"reason"},
         series -> {
           for (BackPressure.Reason reason : BackPressure.Reason.values()) {
-            series.show(shares.backPressure().refusals(reason), reason.label());
+            series.add(shares.backPressure().rejections(reason), reason.label());
           }
         });
     metrics.gauges(
@@ -82,7 +82,7 @@ public final class MemoryMetrics {
         new String[] {"reason", "address"},
         series -> {
           for (BackPressure.Reason reason : BackPressure.Reason.values()) {
-            series.show(1, reason.label(), shares.backPressure().loggedAddress(reason));
+            series.add(1, reason.label(), shares.backPressure().loggedAddress(reason));
           }
         });
     metrics.counters(
@@ -91,7 +91,7 @@ public final class MemoryMetrics {
         RESOURCE,
         series -> {
           for (Resource resource : Resource.values()) {
-            series.show(0, resource.label());
+            series.add(0, resource.label());
           }
         });
   }

@@ -17,11 +17,11 @@ public final class PeerMetrics {
   private static final String[] FROM = {"From"};
   private static final String[] BOTH = {"Local", "Remote"};
 
-  private final Registrar metrics;
+  private final MetricsRegistrar metrics;
   private final Supplier<View> view;
   private final Map<Long, PeerMeter> meters;
 
-  private PeerMetrics(Registrar metrics, Supplier<View> view, Map<Long, PeerMeter> meters) {
+  private PeerMetrics(MetricsRegistrar metrics, Supplier<View> view, Map<Long, PeerMeter> meters) {
     this.metrics = metrics;
     this.view = view;
     this.meters = meters;
@@ -35,7 +35,7 @@ public final class PeerMetrics {
    * @param meters traffic by peer ID; peers may be added later
    */
   public static void register(
-      Registrar metrics, long memberId, Supplier<View> view, Map<Long, PeerMeter> meters) {
+      MetricsRegistrar metrics, long memberId, Supplier<View> view, Map<Long, PeerMeter> meters) {
     PeerMetrics peers = new PeerMetrics(metrics, view, meters);
     peers.messages();
     peers.snapshots("send", "sent to", TO, meter -> meter.snapshotsSent);
@@ -63,9 +63,9 @@ public final class PeerMetrics {
     metrics.histograms(
         "etcd_network_peer_round_trip_time_seconds",
         "Round-trip time between peers.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         TO,
-        all -> each((to, meter) -> all.show(List.of(meter.roundTripsNs), to)));
+        all -> each((to, meter) -> all.add(List.of(meter.roundTripsNs), to)));
   }
 
   private void links(String local) {
@@ -73,20 +73,20 @@ public final class PeerMetrics {
         "etcd_network_disconnected_peers_total",
         "Total number of peer connections lost.",
         BOTH,
-        series -> each((remote, meter) -> series.show(meter.disconnects.sum(), local, remote)));
+        series -> each((remote, meter) -> series.add(meter.disconnects.sum(), local, remote)));
     metrics.gauges(
         "etcd_network_active_peers",
         "Number of active peer connections.",
         BOTH,
-        series -> each((remote, meter) -> series.show(meter.isActive() ? 1 : 0, local, remote)));
+        series -> each((remote, meter) -> series.add(meter.isActive() ? 1 : 0, local, remote)));
     metrics.gauges(
         "etcd_network_known_peers",
         "1 for each cluster member, including this one, and 0 for each removed member.",
         BOTH,
         series -> {
           MemberTable members = view.get().members();
-          members.list().forEach(member -> series.show(1, local, hex(member.getID())));
-          members.removed().forEach(id -> series.show(0, local, hex(id)));
+          members.list().forEach(member -> series.add(1, local, hex(member.getID())));
+          members.removed().forEach(id -> series.add(0, local, hex(id)));
         });
   }
 
@@ -101,28 +101,28 @@ public final class PeerMetrics {
         name + "_success",
         "Total number of Raft snapshots " + doing + " peers.",
         label,
-        series -> each((id, meter) -> series.show(of.apply(meter).succeeded.sum(), id)));
+        series -> each((id, meter) -> series.add(of.apply(meter).succeeded.sum(), id)));
     metrics.countersWithoutTotal(
         name + "_failures",
         "Total number of Raft snapshots that failed while being " + doing + " peers.",
         label,
-        series -> each((id, meter) -> series.show(of.apply(meter).failed.sum(), id)));
+        series -> each((id, meter) -> series.add(of.apply(meter).failed.sum(), id)));
     metrics.gauges(
         name + "_inflights_total",
         "Number of Raft snapshots currently being " + doing + " peers.",
         label,
-        series -> each((id, meter) -> series.show(of.apply(meter).inFlight(), id)));
+        series -> each((id, meter) -> series.add(of.apply(meter).inFlight(), id)));
     metrics.histograms(
         name + "_total_duration_seconds",
         "Time to transfer and install Raft snapshots " + doing + " peers.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         label,
-        all -> each((id, meter) -> all.show(List.of(of.apply(meter).durationsNs), id)));
+        all -> each((id, meter) -> all.add(List.of(of.apply(meter).durationsNs), id)));
     metrics.counters(
         "mooring_network_snapshot_" + direction + "_bytes_total",
         "Total bytes of Raft snapshots " + doing + " peers.",
         label,
-        series -> each((id, meter) -> series.show(of.apply(meter).bytes.sum(), id)));
+        series -> each((id, meter) -> series.add(of.apply(meter).bytes.sum(), id)));
   }
 
   private void counters(
@@ -131,7 +131,7 @@ public final class PeerMetrics {
         "etcd_network_peer_" + name + "_total",
         help,
         label,
-        series -> each((id, meter) -> series.show(value.applyAsDouble(meter), id)));
+        series -> each((id, meter) -> series.add(value.applyAsDouble(meter), id)));
   }
 
   private interface Visitor {

@@ -26,15 +26,15 @@ public final class ProcessMetrics {
    *
    * @param loops each event loop's delay; loops may be added later
    */
-  public static void register(Registrar metrics, List<LoopDelay> loops) {
+  public static void register(MetricsRegistrar metrics, List<LoopDelay> loops) {
     metrics.histograms(
         "mooring_loop_delay_seconds",
         "Time that tasks wait before an event loop runs them.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         new String[] {"loop"},
         all -> {
           for (LoopDelay loop : loops) {
-            all.show(List.of(loop.delayNs()), loop.name());
+            all.add(List.of(loop.delayNs()), loop.name());
           }
         });
     metrics.registry().register(JVM);
@@ -52,7 +52,7 @@ public final class ProcessMetrics {
     public MetricSnapshots collect() {
       PrometheusRegistry present = registry.get();
       if (present == null) {
-        Registrar created = new Registrar();
+        MetricsRegistrar created = new MetricsRegistrar();
         registerFiles(created);
         JvmMetrics.builder().register(created.registry());
         // If two scrapes race, the first to get here wins.
@@ -62,7 +62,7 @@ public final class ProcessMetrics {
       return present.scrape();
     }
 
-    private static void registerFiles(Registrar metrics) {
+    private static void registerFiles(MetricsRegistrar metrics) {
       if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
         metrics.gauge(
             "os_fd_used", "Number of open file descriptors.", unix::getOpenFileDescriptorCount);

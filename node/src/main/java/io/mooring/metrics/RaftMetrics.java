@@ -13,7 +13,7 @@ public final class RaftMetrics {
   private RaftMetrics() {}
 
   public static void register(
-      Registrar metrics,
+      MetricsRegistrar metrics,
       long memberId,
       Consensus raft,
       MemberLinks links,

@@ -4,7 +4,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.base.DurationsByResult;
 import io.mooring.base.MemoryAccount;
 import io.mooring.diagnostics.ServiceStats;
-import io.mooring.read.Readers;
+import io.mooring.read.ReaderThreads;
 import java.util.List;
 import java.util.Locale;
 
@@ -13,17 +13,20 @@ public final class RequestMetrics {
 
   private static final String[] NO_LABELS = {};
 
-  private final Registrar metrics;
+  private final MetricsRegistrar metrics;
   private final ServiceStats services;
 
-  private RequestMetrics(Registrar metrics, ServiceStats services) {
+  private RequestMetrics(MetricsRegistrar metrics, ServiceStats services) {
     this.metrics = metrics;
     this.services = services;
   }
 
   /** Registers the metrics, aggregated across all services. */
   public static void register(
-      Registrar metrics, ServiceStats services, Readers readers, MemoryAccount replies) {
+      MetricsRegistrar metrics,
+      ServiceStats services,
+      ReaderThreads readers,
+      MemoryAccount replies) {
     RequestMetrics requests = new RequestMetrics(metrics, services);
     requests.durations();
     requests.results();
@@ -40,7 +43,7 @@ public final class RequestMetrics {
     metrics.histograms(
         "etcd_server_request_duration_seconds",
         "Latency of requests, from arrival to response.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         new String[] {"type", "success"},
         all -> {
           show(all, services.rangeRequests, "Range");
@@ -55,17 +58,18 @@ public final class RequestMetrics {
     metrics.histograms(
         "etcd_server_range_duration_seconds",
         "Latency of range reads, excluding the wait for consensus.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         new String[] {"success"},
         all -> {
-          all.show(List.of(services.scans.succeeded), "true");
-          all.show(List.of(services.scans.failed), "false");
+          all.add(List.of(services.scans.succeeded), "true");
+          all.add(List.of(services.scans.failed), "false");
         });
   }
 
-  private static void show(Registrar.Distributions all, DurationsByResult durations, String type) {
-    all.show(List.of(durations.succeeded), type, "true");
-    all.show(List.of(durations.failed), type, "false");
+  private static void show(
+      MetricsRegistrar.HistogramSeries all, DurationsByResult durations, String type) {
+    all.add(List.of(durations.succeeded), type, "true");
+    all.add(List.of(durations.failed), type, "false");
   }
 
   private void results() {
@@ -85,12 +89,12 @@ public final class RequestMetrics {
         "etcd_server_learner_promote_successes",
         "Total number of successful learner promotions by this member.",
         NO_LABELS,
-        series -> series.show(services.promotions.sum()));
+        series -> series.add(services.promotions.sum()));
     metrics.countersWithoutTotal(
         "etcd_server_learner_promote_failures",
         "Total number of failed learner promotions.",
         new String[] {"Reason"},
-        series -> services.forEachPromotionFailure((reason, count) -> series.show(count, reason)));
+        series -> services.forEachPromotionFailure((reason, count) -> series.add(count, reason)));
   }
 
   private void probes() {
@@ -98,12 +102,12 @@ public final class RequestMetrics {
         "etcd_server_health_success",
         "Total number of successful health checks.",
         NO_LABELS,
-        series -> series.show(services.healthSuccesses.sum()));
+        series -> series.add(services.healthSuccesses.sum()));
     metrics.countersWithoutTotal(
         "etcd_server_health_failures",
         "Total number of failed health checks.",
         NO_LABELS,
-        series -> series.show(services.healthFailures.sum()));
+        series -> series.add(services.healthFailures.sum()));
     metrics.gauges(
         "etcd_server_healthcheck",
         "Latest result of each liveness and readiness check.",
@@ -113,7 +117,7 @@ public final class RequestMetrics {
             services.forEachCheck(
                 readiness,
                 (check, results) ->
-                    series.show(results.passing() ? 1 : 0, probe(readiness), check.label()));
+                    series.add(results.passing() ? 1 : 0, probe(readiness), check.label()));
           }
         });
     metrics.counters(
@@ -125,8 +129,8 @@ public final class RequestMetrics {
             services.forEachCheck(
                 readiness,
                 (check, results) -> {
-                  series.show(results.passed.sum(), probe(readiness), check.label(), "success");
-                  series.show(results.failed.sum(), probe(readiness), check.label(), "error");
+                  series.add(results.passed.sum(), probe(readiness), check.label(), "success");
+                  series.add(results.failed.sum(), probe(readiness), check.label(), "error");
                 });
           }
         });

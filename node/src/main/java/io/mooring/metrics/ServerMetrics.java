@@ -1,6 +1,6 @@
 package io.mooring.metrics;
 
-import io.mooring.base.Dangers;
+import io.mooring.base.HealthWarnings;
 import io.mooring.base.MemberInfo;
 import io.mooring.net.http.ConnectionAcceptor;
 import java.time.Instant;
@@ -29,15 +29,16 @@ public final class ServerMetrics {
   private ServerMetrics() {}
 
   /** Registers the metric for all health warnings, including those that are declared later. */
-  public static void registerDangers(Registrar metrics, Dangers dangers) {
+  public static void registerHealthWarnings(MetricsRegistrar metrics, HealthWarnings warnings) {
     metrics.gauges(
         "mooring_danger",
         "1 while this health warning is active. The server log and the console explain what to do.",
         new String[] {"danger"},
-        series -> dangers.all().forEach(it -> series.show(it.advice() == null ? 0 : 1, it.id())));
+        series -> warnings.all().forEach(it -> series.add(it.advice() == null ? 0 : 1, it.id())));
   }
 
-  public static void register(Registrar metrics, MemberInfo member, ConnectionAcceptor acceptor) {
+  public static void register(
+      MetricsRegistrar metrics, MemberInfo member, ConnectionAcceptor acceptor) {
     metrics.info(
         "etcd_server_version",
         "The etcd API version that this member implements.",
@@ -47,7 +48,7 @@ public final class ServerMetrics {
         "mooring_server_version",
         "Mooring version and storage engine.",
         new String[] {"server_version", "engine"},
-        series -> series.show(1, member.ownVersion(), member.engine()));
+        series -> series.add(1, member.ownVersion(), member.engine()));
     metrics.info(
         "etcd_server_go_version",
         "Java version.",
@@ -71,7 +72,7 @@ public final class ServerMetrics {
         new String[] {"name", "stage"},
         series -> {
           for (Gate gate : GATES) {
-            series.show(gate.enabled ? 1 : 0, gate.name, gate.stage);
+            series.add(gate.enabled ? 1 : 0, gate.name, gate.stage);
           }
         });
     metrics.counter(
@@ -87,7 +88,9 @@ public final class ServerMetrics {
    * @param peers supplies the peer listeners' expiry, or null if they have no certificate
    */
   public static void registerCertificates(
-      Registrar metrics, Supplier<@Nullable Instant> clients, Supplier<@Nullable Instant> peers) {
+      MetricsRegistrar metrics,
+      Supplier<@Nullable Instant> clients,
+      Supplier<@Nullable Instant> peers) {
     metrics.gauges(
         "mooring_certificate_expiry_seconds",
         "Unix time when the certificate expires.",
@@ -98,9 +101,10 @@ public final class ServerMetrics {
         });
   }
 
-  private static void show(Registrar.Series series, @Nullable Instant expiry, String listener) {
+  private static void show(
+      MetricsRegistrar.Series series, @Nullable Instant expiry, String listener) {
     if (expiry != null) {
-      series.show((double) expiry.getEpochSecond(), listener);
+      series.add((double) expiry.getEpochSecond(), listener);
     }
   }
 }

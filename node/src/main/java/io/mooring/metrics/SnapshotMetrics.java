@@ -12,7 +12,7 @@ public final class SnapshotMetrics {
   private SnapshotMetrics() {}
 
   /** Registers the metrics, plus placeholders for etcd operations that Mooring doesn't have. */
-  public static void register(Registrar metrics, InstallMeter installs) {
+  public static void register(MetricsRegistrar metrics, InstallMeter installs) {
     metrics.gauge(
         "etcd_server_snapshot_apply_in_progress_total",
         "Number of Raft snapshots being applied.",
@@ -20,17 +20,17 @@ public final class SnapshotMetrics {
     metrics.histogram(
         "etcd_snap_db_fsync_duration_seconds",
         "Latency of syncing a received Raft snapshot to disk.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         installs.syncsNs);
     metrics.histogram(
         "etcd_snap_db_save_total_duration_seconds",
         "Latency of saving a received Raft snapshot.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         installs.savesNs);
     metrics.histogram(
         "etcd_snap_fsync_duration_seconds",
         "Always empty; exported for etcd compatibility.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         Histogram.doubling(1_000_000, 14));
   }
 }

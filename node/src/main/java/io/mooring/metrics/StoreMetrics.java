@@ -1,27 +1,27 @@
 package io.mooring.metrics;
 
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.admission.StoreCapacity;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.storage.PinRegistry;
-import io.mooring.background.HistoryFigures;
+import io.mooring.background.HistoryStats;
 import io.mooring.backup.ScanMeter;
 import io.mooring.base.Histogram;
 import io.mooring.log.LogMeter;
 import io.mooring.machine.View;
 import io.mooring.machine.cluster.AlarmTable;
-import io.mooring.read.StoreFigures;
+import io.mooring.read.StoreStats;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /** Storage metrics: the Raft log, the engine, the key space and alarms. */
 public final class StoreMetrics {
 
-  private final Registrar metrics;
+  private final MetricsRegistrar metrics;
   private final Supplier<View> view;
 
-  private StoreMetrics(Registrar metrics, Supplier<View> view) {
+  private StoreMetrics(MetricsRegistrar metrics, Supplier<View> view) {
     this.metrics = metrics;
     this.view = view;
   }
@@ -33,7 +33,7 @@ public final class StoreMetrics {
    * @param engineWritesNs the durations of the engine's background write transactions
    */
   public static void register(
-      Registrar metrics,
+      MetricsRegistrar metrics,
       Supplier<View> view,
       LogMeter log,
       Histogram engineWritesNs,
@@ -54,7 +54,7 @@ public final class StoreMetrics {
   }
 
   /** Registers the disk space metrics. */
-  public static void registerDisk(Registrar metrics, DiskSpace disk) {
+  public static void registerDisk(MetricsRegistrar metrics, DiskSpaceMonitor disk) {
     metrics.gauge(
         "mooring_disk_free_bytes",
         "Free space on the Raft log disk or the storage engine disk, whichever has less.",
@@ -74,7 +74,7 @@ public final class StoreMetrics {
 
   /** Registers the store's size limit, and how much of it is used. */
   public static void registerCapacity(
-      Registrar metrics, Supplier<View> view, StoreCapacity capacity) {
+      MetricsRegistrar metrics, Supplier<View> view, StoreCapacity capacity) {
     metrics.gauge(
         "etcd_server_quota_backend_bytes",
         "Storage quota or, if none is set, the largest store size that the disk allows.",
@@ -89,11 +89,11 @@ public final class StoreMetrics {
   }
 
   /** Registers the metrics for the history's age and for space-based compaction. */
-  public static void registerHistory(Registrar metrics, HistoryFigures history) {
+  public static void registerHistory(MetricsRegistrar metrics, HistoryStats history) {
     metrics.gauge(
         "mooring_history_reach_seconds",
         "Minimum age of the history that is still fully readable.",
-        history.reachSeconds());
+        history.ageSeconds());
     metrics.gauge(
         "mooring_history_bounded_by_space",
         "1 if auto-compaction-by-space is enabled, otherwise 0.",
@@ -110,26 +110,26 @@ public final class StoreMetrics {
   }
 
   /** Registers the metrics for the hashes, backups and defragmentations that clients request. */
-  public static void registerScans(Registrar metrics, ScanMeter scans) {
+  public static void registerScans(MetricsRegistrar metrics, ScanMeter scans) {
     metrics.histogram(
         "etcd_mvcc_hash_duration_seconds",
         "Latency of hashing the entire store.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         scans.databaseHashNs);
     metrics.histogram(
         "etcd_mvcc_hash_rev_duration_seconds",
         "Latency of hashing the store at a revision.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         scans.keyHashNs);
     metrics.histogram(
         "etcd_disk_backend_snapshot_duration_seconds",
         "Duration of backups streamed to clients.",
-        Registrar.SECONDS,
-        scans.snapshotNs);
+        MetricsRegistrar.SECONDS,
+        scans.backupNs);
     metrics.histogram(
         "etcd_disk_backend_defrag_duration_seconds",
         "Duration of defragmentations.",
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         scans.defragmentationNs);
     metrics.gauge(
         "etcd_disk_defrag_inflight",
@@ -164,11 +164,11 @@ public final class StoreMetrics {
   }
 
   private void keys() {
-    figure(
+    storeGauge(
         "etcd_mvcc_db_total_size_in_use_in_bytes",
         "Size of the part of the store that is in use.",
-        StoreFigures::inUseBytes);
-    figure("etcd_debugging_mvcc_keys_total", "Number of live keys.", StoreFigures::keyCount);
+        StoreStats::inUseBytes);
+    storeGauge("etcd_debugging_mvcc_keys_total", "Number of live keys.", StoreStats::keyCount);
     metrics.gauge(
         "etcd_debugging_mvcc_current_revision",
         "Current revision of the store.",
@@ -180,14 +180,14 @@ public final class StoreMetrics {
   }
 
   private void engine() {
-    figure(
+    storeGauge(
         "etcd_mvcc_db_total_size_in_bytes",
         "Total allocated size of the store.",
-        StoreFigures::allocatedBytes);
-    figure(
+        StoreStats::allocatedBytes);
+    storeGauge(
         "etcd_mvcc_db_open_read_transactions",
         "Number of open storage engine read views.",
-        StoreFigures::openSnapshots);
+        StoreStats::openSnapshots);
     metrics.counter(
         "etcd_debugging_mvcc_db_compaction_keys_total",
         "Total number of key versions removed by compaction.",
@@ -196,18 +196,18 @@ public final class StoreMetrics {
         "mooring_engine_format",
         "Format version of the storage engine's files, or 0 if the engine does not report one.",
         () -> view.get().engine().format());
-    figure(
+    storeGauge(
         "mooring_engine_backlog_entries",
         "Number of commits that the storage engine has not yet written.",
-        StoreFigures::backlogEntries);
-    figure(
+        StoreStats::backlogEntries);
+    storeGauge(
         "mooring_engine_backlog_bytes",
         "Size of the commits that the storage engine has not yet written.",
-        StoreFigures::backlogBytes);
-    figure(
+        StoreStats::backlogBytes);
+    storeGauge(
         "mooring_engine_heap_bytes",
         "Heap used by the storage engine for caches and for data not yet written or merged.",
-        StoreFigures::heapBytes);
+        StoreStats::heapBytes);
   }
 
   private void alarms() {
@@ -221,16 +221,16 @@ public final class StoreMetrics {
         new String[] {"server_id", "alarm_type"},
         series -> {
           for (AlarmMember alarm : view.get().alarms().list(AlarmType.NONE)) {
-            series.show(1, Long.toHexString(alarm.getMemberID()), AlarmTable.typeName(alarm));
+            series.add(1, Long.toHexString(alarm.getMemberID()), AlarmTable.typeName(alarm));
           }
         });
   }
 
-  private void figure(String name, String help, ToDoubleFunction<StoreFigures> value) {
-    metrics.gauge(name, help, () -> value.applyAsDouble(StoreFigures.of(view.get())));
+  private void storeGauge(String name, String help, ToDoubleFunction<StoreStats> value) {
+    metrics.gauge(name, help, () -> value.applyAsDouble(StoreStats.of(view.get())));
   }
 
   private void seconds(String name, String help, Histogram ns) {
-    metrics.histogram(name, help, Registrar.SECONDS, ns);
+    metrics.histogram(name, help, MetricsRegistrar.SECONDS, ns);
   }
 }

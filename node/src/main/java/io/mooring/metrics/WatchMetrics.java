@@ -13,10 +13,10 @@ public final class WatchMetrics {
 
   private static final String[] NO_LABELS = {};
 
-  private final Registrar metrics;
+  private final MetricsRegistrar metrics;
   private final List<WatchHub> hubs;
 
-  private WatchMetrics(Registrar metrics, List<WatchHub> hubs) {
+  private WatchMetrics(MetricsRegistrar metrics, List<WatchHub> hubs) {
     this.metrics = metrics;
     this.hubs = hubs;
   }
@@ -26,7 +26,7 @@ public final class WatchMetrics {
    *
    * @param hubs one for each client event loop; hubs may be added later
    */
-  public static void register(Registrar metrics, List<WatchHub> hubs) {
+  public static void register(MetricsRegistrar metrics, List<WatchHub> hubs) {
     new WatchMetrics(metrics, hubs).register();
   }
 
@@ -83,14 +83,14 @@ public final class WatchMetrics {
     metrics.histograms(
         "etcd_debugging_server_watch_send_loop_" + name,
         help,
-        Registrar.SECONDS,
+        MetricsRegistrar.SECONDS,
         NO_LABELS,
         all -> {
           List<Histogram> parts = new ArrayList<>();
           for (WatchHub hub : hubs) {
             parts.add(part.apply(hub.meter()));
           }
-          all.show(parts);
+          all.add(parts);
         });
   }
 }

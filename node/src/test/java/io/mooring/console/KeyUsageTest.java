@@ -9,7 +9,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
-import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.net.http.MemberFixture;
 import io.mooring.service.call.CallContext;
@@ -36,12 +36,12 @@ class KeyUsageTest {
             throw new AssertionError(where, cause);
           });
   private MemberFixture member;
-  private ReadableKeys.Source source;
+  private ReadableKeys.Factory source;
 
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
     member = new MemberFixture(directory);
-    source = new ReadableKeys.Source(member.services.core(loop).access(), member.readers);
+    source = new ReadableKeys.Factory(member.services.core(loop).access(), member.readers);
     put("/many/hot", 0);
     putSmallChildren();
     putSmallChildren();
@@ -99,7 +99,7 @@ class KeyUsageTest {
 
   private JsonObject step(KeyUsage usage) {
     CallContext context = new CallContext(loop, CallContext.NO_DEADLINE, Credentials.NONE, false);
-    return Futures.await(source.read(context, usage::step), "a step");
+    return BlockingFutures.await(source.read(context, usage::step), "a step");
   }
 
   private JsonObject finish(KeyUsage usage) {

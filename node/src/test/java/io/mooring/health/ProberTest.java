@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.catalogue.Probe;
-import io.mooring.config.Network;
+import io.mooring.config.IpNetwork;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.net.dial.HostResolver;
@@ -54,7 +54,7 @@ class ProberTest {
         new Prober(
             loop,
             new ProbePolicy(
-                List.of(Network.parse("127.0.0.1")),
+                List.of(IpNetwork.parse("127.0.0.1")),
                 Set.of(),
                 () -> MemberTable.EMPTY,
                 HostResolver.SYSTEM));
@@ -136,7 +136,7 @@ class ProberTest {
             .replace("PROCESSING", "127.0.0.1:" + processingPort)
             .replace("JUNK", "127.0.0.1:" + junkPort)
             .replace("CLOSED", "127.0.0.1:" + Tools.freePort());
-    Promise<Verdict> verdict = Promise.promise();
+    Promise<ProbeResult> verdict = Promise.promise();
     loop.execute(
         () -> prober.probe(new Probe(target, 1_000, timeoutMs, 1, 1, options)).onComplete(verdict));
     return verdict

@@ -11,9 +11,9 @@ import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.cluster.MemberIds;
 import io.mooring.member.Machines.Machine;
-import io.mooring.membership.Newcomer;
+import io.mooring.membership.JoiningMember;
 import io.mooring.net.tls.TlsConfig;
-import io.mooring.peer.NewcomerNetwork;
+import io.mooring.peer.JoiningMemberNetwork;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.nio.file.Files;
@@ -227,7 +227,7 @@ class AutoClusterTest {
     JoinRequest request =
         JoinRequest.newBuilder()
             .setClusterId(c.clusterId())
-            .setTokenDigest(Newcomer.tokenDigest("etcd-cluster"))
+            .setTokenDigest(JoiningMember.tokenDigest("etcd-cluster"))
             .setMember(
                 Member.newBuilder()
                     .setID(MemberIds.automatic(1))
@@ -239,7 +239,8 @@ class AutoClusterTest {
     try {
       VertxLoop loop = new VertxLoop(vertx.getOrCreateContext());
       long timeoutNs = TimeUnit.SECONDS.toNanos(20);
-      NewcomerNetwork stray = new NewcomerNetwork(loop, MemberTls.read(TlsConfig.NONE), timeoutNs);
+      JoiningMemberNetwork stray =
+          new JoiningMemberNetwork(loop, MemberTls.read(TlsConfig.NONE), timeoutNs);
       until(
           () -> {
             String leaderUrl = (a.leads() ? a : b).peerUrl;

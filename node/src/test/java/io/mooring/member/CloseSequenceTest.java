@@ -28,7 +28,7 @@ class CloseSequenceTest {
             .then("d", fails("d"))
             .then("e", () -> done.add("e"));
     assertThat(done).containsExactly("a", "b", "c", "d", "e");
-    assertThatThrownBy(closing::end)
+    assertThatThrownBy(closing::throwIfFailed)
         .isInstanceOf(IllegalStateException.class)
         .hasMessage("b")
         .satisfies(first -> assertThat(first.getSuppressed()[0]).hasMessage("d"));
@@ -36,7 +36,7 @@ class CloseSequenceTest {
 
   @Test
   void withoutFailuresNothingIsThrown() {
-    new CloseSequence().then("a", () -> done.add("a")).end();
+    new CloseSequence().then("a", () -> done.add("a")).throwIfFailed();
     assertThat(done).containsExactly("a");
   }
 }

@@ -129,14 +129,14 @@ class ControlledMemberTest {
     try (TestCluster cluster = TestCluster.of(3, QUICK)) {
       ControlledMember alone = cluster.leader();
       List<ControlledMember> others = cluster.besides(alone);
-      alone.cut(Set.of(others.get(0).memberId(), others.get(1).memberId()));
-      others.forEach(other -> other.cut(Set.of(alone.memberId())));
+      alone.partitionFrom(Set.of(others.get(0).memberId(), others.get(1).memberId()));
+      others.forEach(other -> other.partitionFrom(Set.of(alone.memberId())));
 
       long revision = write(cluster, others);
       await().until(() -> alone.leaderId() == 0);
       assertThat(alone.revision()).isLessThan(revision);
 
-      cluster.all().forEach(member -> member.cut(Set.of()));
+      cluster.all().forEach(member -> member.partitionFrom(Set.of()));
       await().until(() -> alone.revision() >= revision);
     }
   }

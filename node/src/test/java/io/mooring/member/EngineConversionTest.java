@@ -3,7 +3,7 @@ package io.mooring.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.EngineState;
@@ -12,7 +12,7 @@ import io.mooring.api.storage.Table;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Resources;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
@@ -118,7 +118,7 @@ class EngineConversionTest {
     StoreContent before = fill("lmdb", 6);
     Resources small = new Resources(32 * MEBIBYTE, 1);
     assertThatThrownBy(() -> start("memory", small, disk -> disk, () -> false))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessage(
             "storage-engine: cannot convert the store from lmdb to memory: the store needs about 6"
                 + " MiB of heap, but memory can use only 4 MiB of this member's 32 MiB; increase"
@@ -130,10 +130,10 @@ class EngineConversionTest {
   @Test
   void aDiskThatIsFullIsRefusedBeforeAnythingIsWritten() {
     StoreContent before = fill("memory", 3);
-    UnaryOperator<DiskSpace.Disk> tight =
+    UnaryOperator<DiskSpaceMonitor.Disk> tight =
         real -> {
           assertThat(data.resolve("member/engine-2")).doesNotExist();
-          return new DiskSpace.Disk(0, 32 * MEBIBYTE);
+          return new DiskSpaceMonitor.Disk(0, 32 * MEBIBYTE);
         };
     assertThatThrownBy(() -> start("lmdb", Resources.PROCESS, tight, () -> false))
         .hasMessageContaining("not enough disk space for a second store: 0 MiB are free");
@@ -153,8 +153,8 @@ class EngineConversionTest {
   void aStoreThatFitsTheDiskOnlyWhenCompressedIsConverted() {
     StoreContent before = fill("lmdb", 40);
     File copy = data.resolve("member/engine-2").toFile();
-    UnaryOperator<DiskSpace.Disk> tight =
-        real -> new DiskSpace.Disk(36 * MEBIBYTE - sizeOf(copy), 128 * MEBIBYTE);
+    UnaryOperator<DiskSpaceMonitor.Disk> tight =
+        real -> new DiskSpaceMonitor.Disk(36 * MEBIBYTE - sizeOf(copy), 128 * MEBIBYTE);
 
     start("rocksdb", Resources.PROCESS, tight, () -> false).close();
 
@@ -171,8 +171,8 @@ class EngineConversionTest {
   @Test
   void aDiskThatFillsMeanwhileEndsTheConversion() {
     StoreContent before = fill("memory", 1);
-    UnaryOperator<DiskSpace.Disk> filling =
-        real -> isCopying() ? new DiskSpace.Disk(0, real.totalBytes()) : real;
+    UnaryOperator<DiskSpaceMonitor.Disk> filling =
+        real -> isCopying() ? new DiskSpaceMonitor.Disk(0, real.totalBytes()) : real;
     assertThatThrownBy(() -> start("lmdb", Resources.PROCESS, filling, () -> false))
         .hasMessageContaining("MiB of disk space in addition to the old one");
     assertUnchanged("memory", before);
@@ -191,7 +191,7 @@ class EngineConversionTest {
     fill("memory", 1);
     List<String> answers = new ArrayList<>();
     AtomicBoolean asked = new AtomicBoolean();
-    UnaryOperator<DiskSpace.Disk> probing =
+    UnaryOperator<DiskSpaceMonitor.Disk> probing =
         real -> {
           if (isCopying() && !asked.getAndSet(true)) {
             answers.addAll(List.of(probe("/livez"), probe("/readyz")));
@@ -308,7 +308,7 @@ class EngineConversionTest {
   private RunningMember start(
       String engine,
       Resources resources,
-      UnaryOperator<DiskSpace.Disk> measured,
+      UnaryOperator<DiskSpaceMonitor.Disk> measured,
       BooleanSupplier closing) {
     String[] flags = {
       "--data-dir=" + data,
@@ -323,13 +323,13 @@ class EngineConversionTest {
     Hooks hooks =
         new Hooks() {
           @Override
-          public DiskSpace.Disk disk(DiskSpace.Disk real) {
+          public DiskSpaceMonitor.Disk disk(DiskSpaceMonitor.Disk real) {
             return measured.apply(real);
           }
         };
     Host host =
         new Host(resources, "", 4 * MEBIBYTE, (where, cause) -> {}, () -> {}, closing, hooks);
-    return MemberStart.run(NodeConfig.read(settings, Engines.find().names()), host, core -> {});
+    return MemberStartup.run(NodeConfig.read(settings, Engines.find().names()), host, core -> {});
   }
 
   private String probe(String path) {

@@ -41,7 +41,7 @@ class FollowerBackupTest {
       try (MooringClient writer = connect(leader);
           MooringClient reader = connect(follower)) {
         long first = reader.blocking().put("k", "1").revision();
-        leader.cut(Set.of(follower.memberId()));
+        leader.partitionFrom(Set.of(follower.memberId()));
         long second = writer.blocking().put("k", "2").revision();
 
         reader.cluster().saveSnapshot(file, LIMIT).join();
@@ -50,7 +50,7 @@ class FollowerBackupTest {
         CompletableFuture<Long> saved = reader.cluster().saveSnapshot(file, LIMIT);
         assertThatThrownBy(() -> saved.get(200, TimeUnit.MILLISECONDS))
             .isInstanceOf(TimeoutException.class);
-        leader.cut(Set.of());
+        leader.partitionFrom(Set.of());
         saved.join();
         assertThat(BackupStatus.read(file).revision()).isEqualTo(second);
       }

@@ -89,7 +89,7 @@ class MemberMemoryTest {
               leases.freeze(),
               AlarmTable.EMPTY,
               MemberTable.EMPTY,
-              AuthTable.OFF,
+              AuthTable.DISABLED,
               List.of()));
 
       assertThat(memory.ledger().usedBytes(MemoryUse.REVISION) - beforeBytes)
@@ -111,7 +111,7 @@ class MemberMemoryTest {
   @ParameterizedTest
   @MethodSource("heaps")
   void logAndEngineStayWithinWhatIsSetAsideForThem(long heap) {
-    RaftLimits log = RaftLimits.DEFAULT.within(heap);
+    RaftLimits log = RaftLimits.DEFAULT.forHeap(heap);
     assertThat(log.maxUncommittedBytes() + log.maxBacklogBytes())
         .isLessThanOrEqualTo(MemoryUse.LOG.limitBytes(heap));
     EngineConfig engine =

@@ -14,9 +14,9 @@ import io.mooring.api.etcdserverpb.MemberPromoteResponse;
 import io.mooring.damage.RepairService;
 import io.mooring.dialect.DialectMeter;
 import io.mooring.metrics.CatalogueMetrics;
-import io.mooring.metrics.DamageMetrics;
+import io.mooring.metrics.CorruptionMetrics;
 import io.mooring.metrics.HttpMetrics;
-import io.mooring.metrics.Registrar;
+import io.mooring.metrics.MetricsRegistrar;
 import io.mooring.registry.web.HttpTraffic;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
@@ -178,14 +178,14 @@ class MetricsManualTest {
   private static String pageOfOtherSeries() throws IOException {
     DialectMeter requests = new DialectMeter();
 
-    requests.countPeerRefusal("any");
+    requests.countPeerRejection("any");
     requests.countReread("any");
-    Registrar metrics = new Registrar();
+    MetricsRegistrar metrics = new MetricsRegistrar();
     CatalogueMetrics.registerDialects(metrics, requests);
     HttpTraffic traffic = new HttpTraffic();
     traffic.replied(new HttpTraffic.Kind("any", HttpTraffic.Type.READ), 200, null, 1);
     HttpMetrics.registerDialects(metrics, traffic, Set.of("any"));
-    DamageMetrics.register(metrics, () -> 0, () -> Map.of(1L, RepairService.State.STOPPED), 0);
+    CorruptionMetrics.register(metrics, () -> 0, () -> Map.of(1L, RepairService.State.STOPPED), 0);
     ByteArrayOutputStream page = new ByteArrayOutputStream();
     ExpositionFormats.init()
         .getPrometheusTextFormatWriter()

@@ -23,7 +23,7 @@ import io.mooring.member.datadir.EngineGenerations;
 import io.mooring.member.datadir.Engines;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.peer.SnapshotSource;
-import io.mooring.raft.Committed;
+import io.mooring.raft.CommittedBatch;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.Message;
 import io.mooring.snapshot.SnapshotService;
@@ -90,12 +90,12 @@ final class SnapshotMember implements AutoCloseable, SnapshotService.Carrier {
         new SnapshotService(
             work,
             apply,
-            new SnapshotService.Sending(
+            new SnapshotService.SendSettings(
                 readers,
                 Limits.SNAPSHOT_SEND_RATE_BYTES,
                 new MemoryAccount(64 << 20),
                 memberId -> true),
-            new SnapshotService.Loading(
+            new SnapshotService.LoadSettings(
                 directories, this::open, listener, directories::freeBytes, () -> 0),
             () -> {},
             this);
@@ -130,7 +130,7 @@ final class SnapshotMember implements AutoCloseable, SnapshotService.Carrier {
   View apply(Command command) {
     long index = apply.view().appliedIndex() + 1;
     Entry entry = new Entry(index, TERM, Entry.Kind.COMMAND, Commands.data(command));
-    apply.apply(new Committed(List.of(entry), Collections.singletonList(null)));
+    apply.apply(new CommittedBatch(List.of(entry), Collections.singletonList(null)));
     return awaitApplied(index);
   }
 

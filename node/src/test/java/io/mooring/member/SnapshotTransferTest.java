@@ -386,16 +386,16 @@ class SnapshotTransferTest {
     }
 
     @Override
-    public Future<Opened> open(Loop caller) {
+    public Future<Outgoing> open(Loop caller) {
       return whole.open(caller).map(DamagedSnapshot::new);
     }
 
-    private final class DamagedSnapshot implements Opened {
-      private final Opened from;
+    private final class DamagedSnapshot implements Outgoing {
+      private final Outgoing from;
       private int count;
       private byte @Nullable [] last;
 
-      DamagedSnapshot(Opened from) {
+      DamagedSnapshot(Outgoing from) {
         this.from = from;
       }
 
@@ -405,8 +405,8 @@ class SnapshotTransferTest {
       }
 
       @Override
-      public long leastBytes() {
-        return damage == Damage.HUGE ? 1L << 60 : from.leastBytes();
+      public long minBytes() {
+        return damage == Damage.HUGE ? 1L << 60 : from.minBytes();
       }
 
       @Override

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 
 /**
  * Redacts secrets from user input before it is echoed in an error, the server log or a report.
- * Input that may be malformed goes through {@link #plainPart}, which keeps only what it recognizes
+ * Input that may be malformed goes through {@link #safePrefix}, which keeps only what it recognizes
  * as harmless.
  */
 public final class Secrets {
@@ -28,7 +28,8 @@ public final class Secrets {
 
   private static final Pattern SECRET_OPTION = Pattern.compile("(?i)-[\\w.-]*" + SECRET_NAME);
   private static final Pattern USER_OPTION = Pattern.compile("-[\\w-]*user");
-  private static final Pattern BEFORE_LOGIN = Pattern.compile("(?:[\\w.-]++=){0,3}+[\\w+.-]++://");
+  private static final Pattern BEFORE_CREDENTIALS =
+      Pattern.compile("(?:[\\w.-]++=){0,3}+[\\w+.-]++://");
 
   /** A space or semicolon between URLs, where a comma was meant. */
   private static final String BEFORE_NEXT_URL = "[ ;]++(?=(?:[\\w.-]++=)?https?://)";
@@ -57,7 +58,7 @@ public final class Secrets {
    * Everything after the first other separator, such as a colon, an equals sign or a space, is
    * replaced with {@link #HIDDEN}.
    */
-  public static String plainPart(String text) {
+  public static String safePrefix(String text) {
     if (ABSOLUTE.matcher(text).lookingAt() && SINGLE_VALUE.matcher(text).matches()) {
       return text;
     }
@@ -78,15 +79,15 @@ public final class Secrets {
 
   /**
    * Returns a path, number or duration in full, with any spaces and punctuation. If the text looks
-   * like a flag, an assignment, credentials or a key instead, returns its {@link #plainPart}.
+   * like a flag, an assignment, credentials or a key instead, returns its {@link #safePrefix}.
    */
   public static String singleValue(String text) {
-    return SINGLE_VALUE.matcher(text).matches() ? text : plainPart(text);
+    return SINGLE_VALUE.matcher(text).matches() ? text : safePrefix(text);
   }
 
   /**
    * Redacts URL credentials, keys, and everything after a name such as "password=". Use this for
-   * valid options that a report must show in full; errors use {@link #plainPart}.
+   * valid options that a report must show in full; errors use {@link #safePrefix}.
    */
   public static String hide(String value) {
     Matcher secret = BEFORE_SECRET.matcher(value);
@@ -97,7 +98,7 @@ public final class Secrets {
       return value.substring(0, end) + rest;
     }
     // A password may contain any character, so the credentials extend to the last @.
-    Matcher scheme = BEFORE_LOGIN.matcher(value).region(0, end);
+    Matcher scheme = BEFORE_CREDENTIALS.matcher(value).region(0, end);
     return (scheme.lookingAt() ? scheme.group() : "")
         + HIDDEN
         + (at < end ? value.substring(at, end) + rest : "");
@@ -125,7 +126,7 @@ public final class Secrets {
    * Returns whether a command line has a user or secret option. If so, a stray argument may be a
    * password, or the part of a password that follows a space.
    */
-  public static boolean hasLogin(List<String> words) {
+  public static boolean hasCredentialOption(List<String> words) {
     return words.stream()
         .map(word -> word.split("=", 2)[0])
         .anyMatch(

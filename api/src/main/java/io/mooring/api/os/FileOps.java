@@ -107,7 +107,7 @@ public final class FileOps {
    * Returns whether this user can create symbolic links in a directory, which requires a privilege
    * on Windows.
    */
-  public static boolean canLinkIn(Path directory) throws IOException {
+  public static boolean canCreateSymlinksIn(Path directory) throws IOException {
     if (!OperatingSystem.WINDOWS) {
       return true;
     }
@@ -115,7 +115,7 @@ public final class FileOps {
     delete(probe);
     try {
       return Files.isSymbolicLink(Files.createSymbolicLink(probe, directory));
-    } catch (FileSystemException refused) {
+    } catch (FileSystemException rejected) {
       return false;
     } finally {
       delete(probe);
@@ -123,7 +123,7 @@ public final class FileOps {
   }
 
   /** Returns whether a file is known to have exactly one hard link. */
-  public static boolean hasOneName(Path file) throws IOException {
+  public static boolean hasSingleHardLink(Path file) throws IOException {
     return stat(file, "nlink").orElse(0) == 1;
   }
 

@@ -28,7 +28,7 @@ public final class TemporaryDirectory implements AutoCloseable {
   /**
    * A directory without LOCK that is younger than this is still being created by another process.
    */
-  private static final Duration CREATION = Duration.ofMinutes(1);
+  private static final Duration CREATION_GRACE_PERIOD = Duration.ofMinutes(1);
 
   /**
    * The names of the directories that this process owns. Cleanup skips them, because closing any
@@ -62,7 +62,7 @@ public final class TemporaryDirectory implements AutoCloseable {
     lock.lock();
     // Lock before renaming, so that LOCK never exists unlocked while this process is alive.
     Files.move(unlocked, path.resolve(LOCK));
-    deleteLeftBehind(path, prefix);
+    deleteAbandoned(path, prefix);
     return new TemporaryDirectory(path, lock);
   }
 
@@ -91,12 +91,12 @@ public final class TemporaryDirectory implements AutoCloseable {
   }
 
   /** Best effort: a directory that cannot be deleted is left for a later process. */
-  private static void deleteLeftBehind(Path own, String prefix) {
+  private static void deleteAbandoned(Path own, String prefix) {
     try (DirectoryStream<Path> found =
         Files.newDirectoryStream(own.resolveSibling("."), prefix + "*")) {
       for (Path other : found) {
         if (!HELD.contains(other.getFileName())) {
-          deleteIfLeftBehind(other, own);
+          deleteIfAbandoned(other, own);
         }
       }
     } catch (IOException e) {
@@ -104,11 +104,11 @@ public final class TemporaryDirectory implements AutoCloseable {
     }
   }
 
-  private static void deleteIfLeftBehind(Path other, Path own) {
+  private static void deleteIfAbandoned(Path other, Path own) {
     try {
       if (Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS)
           && Files.getOwner(other).equals(Files.getOwner(own))
-          && isLeftBehind(other)) {
+          && isAbandoned(other)) {
         delete(other, () -> {});
       }
     } catch (IOException e) {
@@ -116,11 +116,11 @@ public final class TemporaryDirectory implements AutoCloseable {
     }
   }
 
-  private static boolean isLeftBehind(Path directory) throws IOException {
+  private static boolean isAbandoned(Path directory) throws IOException {
     Path file = directory.resolve(LOCK);
     if (!Files.exists(file)) {
       Instant changed = Files.getLastModifiedTime(directory).toInstant();
-      return changed.plus(CREATION).isBefore(Instant.now());
+      return changed.plus(CREATION_GRACE_PERIOD).isBefore(Instant.now());
     }
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
         FileLock free = channel.tryLock()) {

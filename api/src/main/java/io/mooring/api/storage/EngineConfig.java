@@ -46,16 +46,16 @@ public record EngineConfig(
   public static final long DEFAULT_MAX_BACKLOG_ENTRIES = 100_000;
 
   /** The backlog is on the heap, and is limited to the heap size divided by this number. */
-  private static final int BACKLOG_HEAP_PART = 8;
+  private static final int BACKLOG_HEAP_DIVISOR = 8;
 
   /** The cache size for a store of up to 4 GiB, unless the heap is small. */
-  private static final long USUAL_CACHE_BYTES = 256L << 20;
+  private static final long DEFAULT_CACHE_BYTES = 256L << 20;
 
   /** RocksDB's write buffers count toward its cache, and cannot be much smaller than this. */
   private static final long MIN_CACHE_BYTES = 64L << 20;
 
-  private static final int CACHE_STORE_PART = 16;
-  private static final int CACHE_HEAP_PART = 4;
+  private static final int CACHE_STORE_DIVISOR = 16;
+  private static final int CACHE_HEAP_DIVISOR = 4;
 
   /** Copies the options. */
   public EngineConfig {
@@ -110,7 +110,7 @@ public record EngineConfig(
         listener,
         pins,
         cacheBytesFor(storeBytes, heapBytes),
-        Math.min(DEFAULT_MAX_BACKLOG_BYTES, heapBytes / BACKLOG_HEAP_PART),
+        Math.min(DEFAULT_MAX_BACKLOG_BYTES, heapBytes / BACKLOG_HEAP_DIVISOR),
         DEFAULT_MAX_BACKLOG_ENTRIES,
         heapBytes,
         true,
@@ -156,7 +156,7 @@ public record EngineConfig(
    * machine, because caches eventually fill whatever they are given.
    */
   static long cacheBytesFor(long storeBytes, long heapBytes) {
-    long wanted = Math.max(USUAL_CACHE_BYTES, storeBytes / CACHE_STORE_PART);
-    return Math.max(MIN_CACHE_BYTES, Math.min(wanted, heapBytes / CACHE_HEAP_PART));
+    long wanted = Math.max(DEFAULT_CACHE_BYTES, storeBytes / CACHE_STORE_DIVISOR);
+    return Math.max(MIN_CACHE_BYTES, Math.min(wanted, heapBytes / CACHE_HEAP_DIVISOR));
   }
 }

@@ -61,7 +61,7 @@ public final class EngineOption<T> {
           if (!text.matches("-?[0-9]+")) {
             throw new IllegalArgumentException("must be a whole number");
           }
-          return within(new BigInteger(text), min, max, Long::toString);
+          return requireInRange(new BigInteger(text), min, max, Long::toString);
         });
   }
 
@@ -82,13 +82,14 @@ public final class EngineOption<T> {
           String unit = size.group(2);
           int power = unit == null ? 0 : 1 + UNITS.indexOf(unit.toUpperCase(Locale.ROOT));
           BigInteger bytes = new BigInteger(size.group(1)).shiftLeft(10 * power);
-          return within(bytes, min, max, EngineOption::withUnit);
+          return requireInRange(bytes, min, max, EngineOption::withUnit);
         });
   }
 
   /** Creates an option that is {@code true} or {@code false}; see {@link #of}. */
   public static EngineOption<Boolean> bool(String name, String description) {
-    return of(name, description, text -> Boolean.valueOf(among(List.of("true", "false"), text)));
+    return of(
+        name, description, text -> Boolean.valueOf(requireOneOf(List.of("true", "false"), text)));
   }
 
   /**
@@ -97,10 +98,10 @@ public final class EngineOption<T> {
    */
   public static EngineOption<String> oneOf(String name, String description, String... words) {
     List<String> allowed = List.of(words);
-    return of(name, description, text -> among(allowed, text));
+    return of(name, description, text -> requireOneOf(allowed, text));
   }
 
-  private static String among(List<String> words, String text) {
+  private static String requireOneOf(List<String> words, String text) {
     for (String word : words) {
       if (word.equalsIgnoreCase(text)) {
         return word;
@@ -109,7 +110,8 @@ public final class EngineOption<T> {
     throw new IllegalArgumentException("must be one of " + String.join(", ", words));
   }
 
-  private static long within(BigInteger value, long min, long max, LongFunction<String> format) {
+  private static long requireInRange(
+      BigInteger value, long min, long max, LongFunction<String> format) {
     if (value.bitLength() >= Long.SIZE || value.longValue() < min || value.longValue() > max) {
       throw new IllegalArgumentException(
           "must be from " + format.apply(min) + " to " + format.apply(max));

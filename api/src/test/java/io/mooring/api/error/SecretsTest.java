@@ -27,7 +27,7 @@ class SecretsTest {
               "--user=ann:%s",
               "http://u:Z@a?token=%s")) {
         assertThat(Secrets.hide(form.formatted(password))).as(form, password).doesNotContain("Z");
-        assertThat(Secrets.plainPart(form.formatted(password))).as(password).doesNotContain("Z");
+        assertThat(Secrets.safePrefix(form.formatted(password))).as(password).doesNotContain("Z");
       }
       assertThat(
               Secrets.hideInCommand(
@@ -71,7 +71,7 @@ class SecretsTest {
         "-----BEGIN KEY----- Z | -----BEGIN ..."
       })
   void onlyThePlainStartOfATextIsKept(String text, String kept) {
-    assertThat(Secrets.plainPart(text)).isEqualTo(kept);
+    assertThat(Secrets.safePrefix(text)).isEqualTo(kept);
   }
 
   @Test

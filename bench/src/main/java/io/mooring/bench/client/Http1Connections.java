@@ -21,14 +21,14 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Http1Connections implements AutoCloseable {
 
-  private static final long PATIENCE_NS = TimeUnit.MINUTES.toNanos(1);
+  private static final long TIMEOUT_NS = TimeUnit.MINUTES.toNanos(1);
   private static final int POLL_MS = 100;
 
   private final InetSocketAddress server;
   private final Selector selector = Selector.open();
   private final ByteBuffer received = ByteBuffer.allocateDirect(256 << 10);
   private final Deque<SocketChannel> idle = new ArrayDeque<>();
-  private int waiting;
+  private int inFlight;
 
   public Http1Connections(int port) throws IOException {
     this.server = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
@@ -56,7 +56,7 @@ public final class Http1Connections implements AutoCloseable {
     if (channel.write(ByteBuffer.wrap(request)) < request.length) {
       throw new IOException("the server is not reading requests");
     }
-    waiting++;
+    inFlight++;
   }
 
   private SocketChannel connect() throws IOException {
@@ -64,19 +64,19 @@ public final class Http1Connections implements AutoCloseable {
     channel
         .setOption(StandardSocketOptions.TCP_NODELAY, true)
         .configureBlocking(false)
-        .register(selector, SelectionKey.OP_READ, new Http1Replies());
+        .register(selector, SelectionKey.OP_READ, new Http1ResponseParser());
     return channel;
   }
 
   /** Returns the number of requests in flight. */
-  public int waiting() {
-    return waiting;
+  public int inFlight() {
+    return inFlight;
   }
 
   /** Waits for at least one response, and returns how many arrived. */
   public int receive() throws IOException {
     long startNs = System.nanoTime();
-    while (System.nanoTime() - startNs < PATIENCE_NS) {
+    while (System.nanoTime() - startNs < TIMEOUT_NS) {
       int replies = receive(POLL_MS);
       if (replies > 0) {
         return replies;
@@ -91,16 +91,16 @@ public final class Http1Connections implements AutoCloseable {
    * @throws IOException on an I/O error or a status other than 2xx
    */
   public int receive(long timeoutMs) throws IOException {
-    int before = waiting;
+    int before = inFlight;
     selector.select(timeoutMs);
     for (SelectionKey key : selector.selectedKeys()) {
-      read((SocketChannel) key.channel(), (Http1Replies) key.attachment());
+      read((SocketChannel) key.channel(), (Http1ResponseParser) key.attachment());
     }
     selector.selectedKeys().clear();
-    return before - waiting;
+    return before - inFlight;
   }
 
-  private void read(SocketChannel channel, Http1Replies replies) throws IOException {
+  private void read(SocketChannel channel, Http1ResponseParser replies) throws IOException {
     if (channel.read(received.clear()) < 0) {
       channel.close();
       if (!idle.remove(channel)) {
@@ -111,7 +111,7 @@ public final class Http1Connections implements AutoCloseable {
       if (replies.status() / 100 != 2) {
         throw new IOException("a measured request failed with HTTP status " + replies.status());
       }
-      waiting--;
+      inFlight--;
       if (replies.closing()) {
         channel.close();
       } else {

@@ -21,7 +21,7 @@ public final class TimedClient implements AutoCloseable {
   private static final int TIMEOUT_SECONDS = 120;
 
   private final EventLoop loop;
-  private final Connection connection;
+  private final GrpcConnection connection;
   private volatile long sentNs;
   private long receivedNs;
 
@@ -29,7 +29,7 @@ public final class TimedClient implements AutoCloseable {
   private record Arrival(@Nullable ByteString message, @Nullable String error, long atNs) {}
 
   /** Opens one connection. */
-  public TimedClient(Connector connector, Endpoint server) throws IOException {
+  public TimedClient(GrpcConnector connector, Endpoint server) throws IOException {
     loop = connector.nextLoop();
     connection = Waits.await(connector.connect(loop, server), TIMEOUT_SECONDS);
   }
@@ -77,7 +77,7 @@ public final class TimedClient implements AutoCloseable {
     private final BlockingQueue<Arrival> arrivals = new LinkedBlockingQueue<>();
 
     /** Confined to the event loop. */
-    private Connection.@Nullable Call call;
+    private GrpcConnection.@Nullable Call call;
 
     private Stream(String path) {
       this.path = path;
@@ -139,7 +139,7 @@ public final class TimedClient implements AutoCloseable {
           });
     }
 
-    private final class Receiver implements Replies {
+    private final class Receiver implements ResponseListener {
       @Override
       public void message(ByteBuf message) {
         long nowNs = System.nanoTime();

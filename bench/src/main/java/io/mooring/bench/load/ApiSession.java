@@ -10,8 +10,8 @@ import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.client.TimedClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -61,7 +61,7 @@ public final class ApiSession implements AutoCloseable {
   private final Map<String, Histogram> samplesNs = new LinkedHashMap<>();
 
   /** Connects to a server that has been {@linkplain #load loaded}. */
-  public ApiSession(Connector connector, Endpoint server, HttpCalls http, Store store)
+  public ApiSession(GrpcConnector connector, Endpoint server, HttpCalls http, Store store)
       throws IOException {
     this.client = new TimedClient(connector, server);
     this.store = store;
@@ -70,7 +70,7 @@ public final class ApiSession implements AutoCloseable {
   }
 
   /** Writes all keys to an empty server in scattered order, and overwrites every second one. */
-  public static Store load(Connector connector, Endpoint server, GeneratedData data)
+  public static Store load(GrpcConnector connector, Endpoint server, GeneratedData data)
       throws IOException {
     try (TimedClient client = new TimedClient(connector, server)) {
       long lease = grant(client);
@@ -148,7 +148,7 @@ public final class ApiSession implements AutoCloseable {
   /** Gets a page over HTTP/1.1 and records its latency. */
   void timePage(String page) throws IOException {
     long startNs = System.nanoTime();
-    http.run(() -> http.expect(new HttpCalls.Call(HttpMethod.GET, port, page, "")));
+    http.run(() -> http.sendExpectingSuccess(new HttpCalls.Call(HttpMethod.GET, port, page, "")));
     record("", System.nanoTime() - startNs);
   }
 

@@ -140,7 +140,7 @@ public final class BackupData implements Dataset {
    * quote keys and values in any encoding.
    */
   @Override
-  public String conceal(String message) {
+  public String redact(String message) {
     String first = message.lines().findFirst().orElse("");
     int key = first.indexOf(PREFIX);
     return key < 0 && first.length() == message.length()
@@ -170,7 +170,7 @@ public final class BackupData implements Dataset {
   }
 
   @Override
-  public boolean isRight(
+  public boolean isCorrect(
       int index, byte[] reply, int keyAt, int keyBytes, int valueAt, int valueBytes) {
     return index < count()
         && key(index).equals(ByteBuffer.wrap(reply, keyAt, keyBytes))

@@ -1,8 +1,8 @@
 package io.mooring.bench.load;
 
 import io.mooring.api.util.Threads;
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.support.Waits;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
@@ -32,7 +32,7 @@ public final class ChangeProbe implements AutoCloseable {
   public static final int PER_SECOND = 100;
 
   private static final double POLL_MS = 0.1;
-  private static final int PATIENCE_SECONDS = 30;
+  private static final int TIMEOUT_SECONDS = 30;
 
   /** Propagation times, in microseconds. */
   public record Latencies(Histogram dns, Histogram stream) {}
@@ -42,19 +42,19 @@ public final class ChangeProbe implements AutoCloseable {
   private final Instances instances;
   private final DnsLoad dns;
   private final EventLoop loop;
-  private final Link link;
+  private final ClientChannel link;
   private final Socket stream = new Socket(Proxy.NO_PROXY);
   private final BlockingQueue<Line> lines = new LinkedBlockingQueue<>();
   private final SplittableRandom random = new SplittableRandom(1);
   private int changes;
 
   /** Connects, and waits until the watch stream has started. */
-  public ChangeProbe(Connector connector, Endpoint server, Instances instances, DnsLoad dns)
+  public ChangeProbe(GrpcConnector connector, Endpoint server, Instances instances, DnsLoad dns)
       throws IOException {
     this.instances = instances;
     this.dns = dns;
     this.loop = connector.nextLoop();
-    this.link = new Link(connector, loop, List.of(server), 0);
+    this.link = new ClientChannel(connector, loop, List.of(server), 0);
     stream.connect(new InetSocketAddress(server.host(), server.port()));
     // HTTP/1.0 avoids chunked encoding.
     String request = "GET /catalogue/v1/watch HTTP/1.0\r\nHost: " + server.host() + "\r\n\r\n";
@@ -89,8 +89,8 @@ public final class ChangeProbe implements AutoCloseable {
             link.callUntilDone("/etcdserverpb.KV/Put", Unpooled.wrappedBuffer(put), () -> {});
             link.flush();
           });
-      Waits.Condition isInDns = () -> dns.has(instance % instances.services(), address);
-      Waits.until(isInDns, POLL_MS, PATIENCE_SECONDS, "a change has not reached DNS");
+      Waits.Condition isInDns = () -> dns.hasAddress(instance % instances.services(), address);
+      Waits.until(isInDns, POLL_MS, TIMEOUT_SECONDS, "a change has not reached DNS");
       latencies.dns().recordValue((System.nanoTime() - sentNs) / 1_000);
       long arrivalNs = awaitLine('"' + NetUtil.intToIpAddress(address) + '"');
       latencies.stream().recordValue((arrivalNs - sentNs) / 1_000);
@@ -101,13 +101,13 @@ public final class ChangeProbe implements AutoCloseable {
 
   /** Waits for the next line that contains {@code text}, and returns its arrival time. */
   private long awaitLine(String text) throws IOException {
-    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
     try {
       while (true) {
         Line line = lines.poll(deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS);
         if (line == null) {
           throw new IOException(
-              "the watch stream has not delivered %s after %s s".formatted(text, PATIENCE_SECONDS));
+              "the watch stream has not delivered %s after %s s".formatted(text, TIMEOUT_SECONDS));
         }
         if (line.text().contains(text)) {
           return line.arrivalNs();

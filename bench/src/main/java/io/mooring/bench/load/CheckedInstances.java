@@ -29,16 +29,16 @@ public final class CheckedInstances implements AutoCloseable {
   public static final int INTERVAL_SECONDS = 10;
 
   private static final String HOST = "127.0.0.1";
-  private static final int LANES = 32;
+  private static final int CONCURRENCY = 32;
   private static final int PER_SERVICE = 100;
-  private static final int PATIENCE_SECONDS = 120;
+  private static final int TIMEOUT_SECONDS = 120;
   private static final int POLL_MS = 5;
 
-  private final HttpCalls calls = new HttpCalls(LANES);
+  private final HttpCalls calls = new HttpCalls(CONCURRENCY);
   private final LongAdder probes = new LongAdder();
   private final Endpoint member;
   private final InetSocketAddress dns;
-  private int mortals;
+  private int failingCount;
 
   /** Instances will register through {@code member}, and be looked up through {@code dns}. */
   public CheckedInstances(Endpoint member, InetSocketAddress dns) {
@@ -60,7 +60,7 @@ public final class CheckedInstances implements AutoCloseable {
           request.response().end("{\"status\":\"UP\"}");
         });
     int port = listen(server);
-    calls.forAll(LANES, count, i -> register("service-" + i / PER_SERVICE, i, port));
+    calls.forAll(CONCURRENCY, count, i -> register("service-" + i / PER_SERVICE, i, port));
   }
 
   private static int listen(HttpServer server) throws IOException {
@@ -74,7 +74,7 @@ public final class CheckedInstances implements AutoCloseable {
     JsonObject body =
         JsonObject.of("service", service, "id", "i" + number, "endpoints", JsonArray.of(url))
             .put("checks", JsonArray.of(check));
-    return calls.expect(
+    return calls.sendExpectingSuccess(
         new HttpCalls.Call(
             HttpMethod.POST, member.port(), "/catalogue/v1/register", body.encode()));
   }
@@ -83,10 +83,10 @@ public final class CheckedInstances implements AutoCloseable {
    * Registers instances that fail at the worst time, right after a probe. Returns the longest time
    * that any of them took to disappear from DNS, in microseconds.
    */
-  public long kill(int count) throws IOException {
+  public long measureFailureDetection(int count) throws IOException {
     Map<String, Long> diedNs = new ConcurrentHashMap<>();
     for (int i = 0; i < count; i++) {
-      String service = "mortal-" + mortals++;
+      String service = "mortal-" + failingCount++;
       HttpServer server = calls.newServer();
       AtomicInteger left = new AtomicInteger(2); // the first probe comes ahead of schedule
       server.requestHandler(
@@ -108,13 +108,13 @@ public final class CheckedInstances implements AutoCloseable {
       Waits.Condition allGone =
           () -> {
             for (Map.Entry<String, Long> death : diedNs.entrySet()) {
-              if (!tookNs.containsKey(death.getKey()) && names.lacks(death.getKey())) {
+              if (!tookNs.containsKey(death.getKey()) && names.hasNoAddresses(death.getKey())) {
                 tookNs.put(death.getKey(), System.nanoTime() - death.getValue());
               }
             }
             return tookNs.size() == count;
           };
-      Waits.until(allGone, POLL_MS, PATIENCE_SECONDS, "a failed instance is still in DNS");
+      Waits.until(allGone, POLL_MS, TIMEOUT_SECONDS, "a failed instance is still in DNS");
     }
     return Collections.max(tookNs.values()) / 1_000;
   }

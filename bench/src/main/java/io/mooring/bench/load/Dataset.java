@@ -21,7 +21,7 @@ public sealed interface Dataset permits GeneratedData, BackupData {
   String describe();
 
   /** Redacts any confidential data that a server's message may quote. */
-  default String conceal(String message) {
+  default String redact(String message) {
     return message;
   }
 
@@ -42,5 +42,5 @@ public sealed interface Dataset permits GeneratedData, BackupData {
    *
    * @param index the index of the key that is expected there
    */
-  boolean isRight(int index, byte[] reply, int keyAt, int keyBytes, int valueAt, int valueBytes);
+  boolean isCorrect(int index, byte[] reply, int keyAt, int keyBytes, int valueAt, int valueBytes);
 }

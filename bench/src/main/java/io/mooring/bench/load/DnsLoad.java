@@ -63,7 +63,7 @@ public final class DnsLoad implements AutoCloseable {
   private final SplittableRandom random = new SplittableRandom(1);
 
   /** The service most recently queried with each query ID. */
-  private final int[] asked = new int[1 << 16];
+  private final int[] serviceByQueryId = new int[1 << 16];
 
   private char nextId;
 
@@ -90,18 +90,22 @@ public final class DnsLoad implements AutoCloseable {
     for (int i = 0; i < instances.services(); i++) {
       int service = i;
       String failure = "DNS is missing instances of " + instances.nameOf(service);
-      Waits.until(() -> ask(service, Type.A) && ask(service, Type.SRV), 0, seconds, failure);
+      Waits.until(
+          () -> queryIsComplete(service, Type.A) && queryIsComplete(service, Type.SRV),
+          0,
+          seconds,
+          failure);
     }
   }
 
   /** Sends one query, and returns whether the response lists all instances. */
-  private boolean ask(int service, Type type) throws IOException {
+  private boolean queryIsComplete(int service, Type type) throws IOException {
     send(service, type);
-    return receive() && isWhole();
+    return receive() && isComplete();
   }
 
   /** Queries a service by name, and returns whether the server responded with no addresses. */
-  boolean lacks(String service) throws IOException {
+  boolean hasNoAddresses(String service) throws IOException {
     char id = nextId;
     send(service, Type.A);
     while (receive()) {
@@ -125,7 +129,7 @@ public final class DnsLoad implements AutoCloseable {
       }
       if (receive()) {
         waiting--;
-        whole += isWhole() ? 1 : 0;
+        whole += isComplete() ? 1 : 0;
       } else {
         waiting = 0;
       }
@@ -134,8 +138,8 @@ public final class DnsLoad implements AutoCloseable {
   }
 
   /** Sends one query, and returns whether the response is complete and contains the address. */
-  boolean has(int service, int address) throws IOException {
-    if (!ask(service, Type.A)) {
+  boolean hasAddress(int service, int address) throws IOException {
+    if (!queryIsComplete(service, Type.A)) {
       return false;
     }
     int end = HEADER_BYTES;
@@ -153,7 +157,7 @@ public final class DnsLoad implements AutoCloseable {
   }
 
   private void send(int service, Type type) throws IOException {
-    asked[nextId] = service;
+    serviceByQueryId[nextId] = service;
     send(instances.nameOf(service), type);
   }
 
@@ -178,9 +182,9 @@ public final class DnsLoad implements AutoCloseable {
     return true;
   }
 
-  private boolean isWhole() {
+  private boolean isComplete() {
     return response.getShort(2) == GOOD_FLAGS
-        && response.getShort(6) == instances.sizeOf(asked[response.getChar(0)]);
+        && response.getShort(6) == instances.sizeOf(serviceByQueryId[response.getChar(0)]);
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.mooring.bench.load;
 
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.support.Waits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -36,13 +36,13 @@ public final class FanOut implements AutoCloseable {
 
   private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
   private static final int WATCHERS_PER_CONNECTION = 10;
-  private static final int MOST_CONNECTIONS = 200;
+  private static final int MAX_CONNECTIONS = 200;
   private static final int WAIT_SECONDS = 60;
-  private static final long LONGEST_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
+  private static final long DELIVERY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
   private static final int TICK_MS = 5;
 
   private final EventLoop loop;
-  private final Link writing;
+  private final ClientChannel writerLink;
   private final KeySpace space;
   private final List<WatcherGroup> groups = new ArrayList<>();
 
@@ -50,7 +50,7 @@ public final class FanOut implements AutoCloseable {
   private final List<Change> changes = new ArrayList<>();
 
   private @Nullable Phase phase;
-  private int underWay;
+  private int inFlight;
   private boolean flushing;
 
   /**
@@ -95,15 +95,15 @@ public final class FanOut implements AutoCloseable {
     }
   }
 
-  private FanOut(EventLoop loop, Link writing, KeySpace space) {
+  private FanOut(EventLoop loop, ClientChannel writerLink, KeySpace space) {
     this.loop = loop;
-    this.writing = writing;
+    this.writerLink = writerLink;
     this.space = space;
   }
 
   /** Returns the number of connections for this many watchers: one per ten, up to a limit. */
   public static int connections(int watchers) {
-    return Math.min(MOST_CONNECTIONS, (watchers - 1) / WATCHERS_PER_CONNECTION + 1);
+    return Math.min(MAX_CONNECTIONS, (watchers - 1) / WATCHERS_PER_CONNECTION + 1);
   }
 
   /**
@@ -113,10 +113,10 @@ public final class FanOut implements AutoCloseable {
    * @param loops the number of event loops to spread the watchers across
    */
   public static FanOut open(
-      Connector connector, List<Endpoint> endpoints, KeySpace space, int watchers, int loops)
+      GrpcConnector connector, List<Endpoint> endpoints, KeySpace space, int watchers, int loops)
       throws IOException {
     EventLoop loop = connector.nextLoop();
-    FanOut fanOut = new FanOut(loop, new Link(connector, loop, endpoints, 0), space);
+    FanOut fanOut = new FanOut(loop, new ClientChannel(connector, loop, endpoints, 0), space);
     int connections = connections(watchers);
     int used = Math.min(loops, connections);
     List<CompletableFuture<Void>> accepted = new ArrayList<>();
@@ -147,26 +147,26 @@ public final class FanOut implements AutoCloseable {
    *
    * @param ratePerSecond changes per second, or 0 for full load
    * @param seconds the maximum duration
-   * @param watcher called about every 100 ms with the event count; returning true ends the phase
+   * @param listener called about every 100 ms with the event count; returning true ends the phase
    *     early
    */
-  public Outcome run(double ratePerSecond, double seconds, Load.Progress watcher)
+  public Outcome run(double ratePerSecond, double seconds, ClientPool.PhaseListener listener)
       throws IOException {
     long before = events();
     Phase next = new Phase(ratePerSecond, seconds, changes.size(), before);
     loop.execute(
         () -> {
           phase = next;
-          underWay = 0;
+          inFlight = 0;
           loop.schedule(() -> end(next), (long) (seconds * 1e9), TimeUnit.NANOSECONDS);
           next.arrivals.poll(loop, () -> next.ended, () -> sendDue(next));
           fillWindow(next);
         });
-    Load.follow(
+    ClientPool.awaitPhase(
         next.done,
         next.startNs,
         () -> events() - before,
-        watcher,
+        listener,
         () -> loop.execute(() -> end(next)));
     return next.done.join();
   }
@@ -182,7 +182,7 @@ public final class FanOut implements AutoCloseable {
   }
 
   private void fillWindow(Phase now) {
-    while (!now.hasFixedRate && !now.ended && underWay < WINDOW) {
+    while (!now.hasFixedRate && !now.ended && inFlight < WINDOW) {
       change(System.nanoTime());
     }
   }
@@ -190,7 +190,7 @@ public final class FanOut implements AutoCloseable {
   private void change(long intendedNs) {
     int number = changes.size();
     changes.add(new Change(intendedNs));
-    underWay++;
+    inFlight++;
     ByteBuf put =
         Unpooled.buffer(
             space.data().valueBytes(number % space.count()) + 2 * GeneratedData.KEY_BYTES);
@@ -198,7 +198,7 @@ public final class FanOut implements AutoCloseable {
     put.writeBytes(PREFIX_BYTES);
     GeneratedData.writeDigits(put, number % space.count());
     space.writeNumberedValue(put, number, number * 0x9E3779B97F4A7C15L);
-    writing.callUntilDone("/etcdserverpb.KV/Put", put, () -> {});
+    writerLink.callUntilDone("/etcdserverpb.KV/Put", put, () -> {});
     if (!flushing) {
       // Flush after the event loop has processed this iteration's reads, so that many puts share
       // one write.
@@ -206,7 +206,7 @@ public final class FanOut implements AutoCloseable {
       loop.execute(
           () -> {
             flushing = false;
-            writing.flush();
+            writerLink.flush();
           });
     }
   }
@@ -230,7 +230,7 @@ public final class FanOut implements AutoCloseable {
     if (change.groups == groups.size() && now != null && number >= now.firstChange) {
       Recorder.record(now.first, change.intendedNs, change.firstNs);
       Recorder.record(now.last, change.intendedNs, change.lastNs);
-      underWay--;
+      inFlight--;
       fillWindow(now);
     }
   }
@@ -240,12 +240,12 @@ public final class FanOut implements AutoCloseable {
       sendDue(now); // the event loop may be late in sending the last changes
       now.ended = true;
       long events = events() - now.eventsBefore;
-      awaitWatchers(now, events, System.nanoTime() + LONGEST_WAIT_NS);
+      awaitWatchers(now, events, System.nanoTime() + DELIVERY_TIMEOUT_NS);
     }
   }
 
   private void awaitWatchers(Phase now, long events, long deadlineNs) {
-    if (underWay > 0 && System.nanoTime() - deadlineNs < 0) {
+    if (inFlight > 0 && System.nanoTime() - deadlineNs < 0) {
       loop.schedule(() -> awaitWatchers(now, events, deadlineNs), TICK_MS, TimeUnit.MILLISECONDS);
       return;
     }
@@ -254,12 +254,13 @@ public final class FanOut implements AutoCloseable {
       missed = missed.thenCombine(group.missing(now.firstChange, changes.size()), Long::sum);
     }
     missed.thenAccept(
-        sum -> now.done.complete(new Outcome(events, now.first, now.last, sum, writing.failure())));
+        sum ->
+            now.done.complete(new Outcome(events, now.first, now.last, sum, writerLink.failure())));
   }
 
   @Override
   public void close() {
-    loop.execute(writing::close);
+    loop.execute(writerLink::close);
     groups.forEach(WatcherGroup::close);
   }
 }

@@ -20,17 +20,17 @@ public final class GeneratedData implements Dataset {
     /** Incompressible bytes. */
     RANDOM(256),
     /** JSON records of registry instances. */
-    RECORDS(DIGITS + Records.BYTES);
+    RECORDS(DIGITS + EurekaRecords.BYTES);
 
-    private final int usualBytes;
+    private final int defaultBytes;
 
-    Values(int usualBytes) {
-      this.usualBytes = usualBytes;
+    Values(int defaultBytes) {
+      this.defaultBytes = defaultBytes;
     }
 
     /** Returns the default value size. */
-    public int usualBytes() {
-      return usualBytes;
+    public int defaultBytes() {
+      return defaultBytes;
     }
   }
 
@@ -65,8 +65,8 @@ public final class GeneratedData implements Dataset {
     this.pool = new byte[POOL_BYTES + valueBytes];
     SplittableRandom random = new SplittableRandom(20);
     if (values == Values.RECORDS) {
-      Records.fill(pool, random);
-      alignment = Records.BYTES;
+      EurekaRecords.fill(pool, random);
+      alignment = EurekaRecords.BYTES;
     } else {
       random.nextBytes(pool);
       alignment = 1;
@@ -140,7 +140,7 @@ public final class GeneratedData implements Dataset {
   }
 
   @Override
-  public boolean isRight(
+  public boolean isCorrect(
       int index, byte[] reply, int keyAt, int keyBytes, int valueAt, int valueBytes) {
     if (keyBytes != KEY_BYTES || valueBytes != this.valueBytes) {
       return false;

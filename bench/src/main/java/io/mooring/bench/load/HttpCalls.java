@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 /** An HTTP/1.1 client for servers on loopback, which runs on one event loop. */
 public final class HttpCalls implements AutoCloseable {
 
-  private static final int PATIENCE_SECONDS = 300;
+  private static final int TIMEOUT_SECONDS = 300;
   private static final int CALL_TIMEOUT_MS = 120_000;
 
   /**
@@ -75,7 +75,7 @@ public final class HttpCalls implements AutoCloseable {
   }
 
   /** Like {@link #send}, but fails unless the status is 2xx. */
-  public Future<Reply> expect(Call call) {
+  public Future<Reply> sendExpectingSuccess(Call call) {
     return send(call)
         .compose(
             reply ->
@@ -99,7 +99,7 @@ public final class HttpCalls implements AutoCloseable {
 
   /** Blocks until a future completes. Must not be called on the event loop. */
   public static <T> T await(Future<T> future) throws IOException {
-    return Waits.await(future.toCompletionStage().toCompletableFuture(), PATIENCE_SECONDS);
+    return Waits.await(future.toCompletionStage().toCompletableFuture(), TIMEOUT_SECONDS);
   }
 
   /** Returns a future that completes on the event loop after a delay. */
@@ -107,9 +107,12 @@ public final class HttpCalls implements AutoCloseable {
     return vertx.timer(ms);
   }
 
-  /** Runs numbered steps concurrently in {@link Lanes}. Must be called on the event loop. */
+  /**
+   * Runs numbered steps concurrently in {@link ConcurrentSteps}. Must be called on the event loop.
+   */
   public Future<Void> repeat(int lanes, IntPredicate more, IntFunction<Future<?>> step) {
-    Lanes steps = new Lanes(more, number -> step.apply(number).toCompletionStage());
+    ConcurrentSteps steps =
+        new ConcurrentSteps(more, number -> step.apply(number).toCompletionStage());
     return Future.fromCompletionStage(steps.start(lanes, Runnable::run), context);
   }
 

@@ -87,7 +87,7 @@ public record KeySpace(Dataset data, int leases, Distribution distribution, bool
 
   /**
    * Like {@link #writeValue}, but overwrites the first bytes with a change number for {@link
-   * Watcher} to read.
+   * ResumingWatcher} to read.
    */
   void writeNumberedValue(ByteBuf out, int number, long random) {
     int index = number % count();

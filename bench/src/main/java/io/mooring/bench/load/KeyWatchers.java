@@ -1,8 +1,8 @@
 package io.mooring.bench.load;
 
 import com.google.protobuf.ByteString;
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.support.Waits;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
@@ -12,12 +12,12 @@ import java.util.concurrent.CompletableFuture;
 
 /** Watchers that divide the benchmark's keys among them, and count the events they receive. */
 public final class KeyWatchers implements AutoCloseable {
-  private static final int MOST_CONNECTIONS = 10;
+  private static final int MAX_CONNECTIONS = 10;
   private static final int WAIT_SECONDS = 60;
 
   private final EventLoop loop;
-  private final List<Link> links = new ArrayList<>();
-  private final List<Watcher> watchers = new ArrayList<>();
+  private final List<ClientChannel> links = new ArrayList<>();
+  private final List<ResumingWatcher> watchers = new ArrayList<>();
 
   /**
    * Starts the watchers, and waits until the server has accepted all watches.
@@ -25,19 +25,19 @@ public final class KeyWatchers implements AutoCloseable {
    * @param revision the start revision; 0 to start at the next change
    */
   public KeyWatchers(
-      Connector connector, List<Endpoint> members, KeySpace space, int count, long revision)
+      GrpcConnector connector, List<Endpoint> members, KeySpace space, int count, long revision)
       throws IOException {
     loop = connector.nextLoop();
-    for (int i = 0; i < Math.min(count, MOST_CONNECTIONS); i++) {
-      links.add(new Link(connector, loop, members, i));
+    for (int i = 0; i < Math.min(count, MAX_CONNECTIONS); i++) {
+      links.add(new ClientChannel(connector, loop, members, i));
     }
     for (int i = 0; i < count; i++) {
       ByteString from = space.key((int) ((long) space.count() * i / count));
       ByteString to = space.key((int) ((long) space.count() * (i + 1) / count));
-      watchers.add(new Watcher(links.get(i % links.size()), from, to, null));
+      watchers.add(new ResumingWatcher(links.get(i % links.size()), from, to, null));
     }
     try {
-      Waits.await(Watcher.startAll(watchers, loop, revision), WAIT_SECONDS);
+      Waits.await(ResumingWatcher.startAll(watchers, loop, revision), WAIT_SECONDS);
     } catch (IOException e) {
       close();
       throw e;
@@ -47,12 +47,12 @@ public final class KeyWatchers implements AutoCloseable {
   /** Returns how many events have arrived. */
   public long events() {
     return CompletableFuture.supplyAsync(
-            () -> watchers.stream().mapToLong(Watcher::eventCount).sum(), loop)
+            () -> watchers.stream().mapToLong(ResumingWatcher::eventCount).sum(), loop)
         .join();
   }
 
   @Override
   public void close() {
-    loop.execute(() -> links.forEach(Link::close));
+    loop.execute(() -> links.forEach(ClientChannel::close));
   }
 }

@@ -23,20 +23,20 @@ final class Leases {
   /** Renews a random lease. */
   record Renew(Style style, int leases) implements Operation {
     @Override
-    public String path(Exchange exchange) {
+    public String path(OperationState exchange) {
       return "/etcdserverpb.Lease/LeaseKeepAlive";
     }
 
     @Override
-    public void write(ByteBuf out, Exchange exchange) {
+    public void write(ByteBuf out, OperationState exchange) {
       Protobuf.writeNumber(out, 1, FIRST_LEASE + exchange.pick(leases));
     }
 
     @Override
-    public void read(ByteBuf reply, Exchange exchange) {
+    public void read(ByteBuf reply, OperationState exchange) {
       long ttlSeconds = Protobuf.number(reply, 3);
       if (ttlSeconds != TTL_SECONDS) {
-        exchange.wrong =
+        exchange.error =
             "a renewed lease has a TTL of " + ttlSeconds + " s instead of " + TTL_SECONDS;
       }
     }
@@ -45,14 +45,14 @@ final class Leases {
   /** Grants a lease and revokes it. */
   record GrantAndRevoke() implements Writes.Write {
     @Override
-    public String path(Exchange exchange) {
+    public String path(OperationState exchange) {
       return exchange.step == 0
           ? "/etcdserverpb.Lease/LeaseGrant"
           : "/etcdserverpb.Lease/LeaseRevoke";
     }
 
     @Override
-    public void write(ByteBuf out, Exchange exchange) {
+    public void write(ByteBuf out, OperationState exchange) {
       long id = FIRST_LEASE - 1 - exchange.client;
       if (exchange.step == 0) {
         grant(out, id);
@@ -62,8 +62,8 @@ final class Leases {
     }
 
     @Override
-    public boolean complete(Exchange exchange) {
-      return exchange.step == 1 || exchange.wrong != null;
+    public boolean complete(OperationState exchange) {
+      return exchange.step == 1 || exchange.error != null;
     }
   }
 }

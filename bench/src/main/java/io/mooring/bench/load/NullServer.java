@@ -56,7 +56,7 @@ public final class NullServer implements AutoCloseable {
                 new ChannelInitializer<Channel>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    channel.pipeline().addLast(new Answers());
+                    channel.pipeline().addLast(new NoOpHandler());
                   }
                 })
             .bind("127.0.0.1", 0)
@@ -75,7 +75,7 @@ public final class NullServer implements AutoCloseable {
     loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
 
-  private static final class Answers extends ByteToMessageDecoder {
+  private static final class NoOpHandler extends ByteToMessageDecoder {
     private boolean greeted;
     private int unacknowledgedBytes;
 

@@ -6,7 +6,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One kind of request. Operations are stateless; per-call state is kept in the {@link Exchange}.
+ * One kind of request. Operations are stateless; per-call state is kept in the {@link
+ * OperationState}.
  */
 interface Operation {
 
@@ -29,15 +30,15 @@ interface Operation {
   /** The ID of a key space's first lease. The others are numbered consecutively. */
   long FIRST_LEASE = 7_587_869_134_000L;
 
-  String path(Exchange exchange);
+  String path(OperationState exchange);
 
-  void write(ByteBuf out, Exchange exchange);
+  void write(ByteBuf out, OperationState exchange);
 
   /** Reads one response message, and records any error in the exchange. */
-  void read(ByteBuf reply, Exchange exchange);
+  void read(ByteBuf reply, OperationState exchange);
 
   /** Verifies the responses of a finished step, and returns whether the operation is complete. */
-  default boolean complete(Exchange exchange) {
+  default boolean complete(OperationState exchange) {
     return true;
   }
 

@@ -42,18 +42,18 @@ final class Reads {
     }
 
     @Override
-    public String path(Exchange exchange) {
+    public String path(OperationState exchange) {
       return RANGE;
     }
 
-    int firstKey(Exchange exchange) {
+    int firstKey(OperationState exchange) {
       // Ranges start at multiples of their size, so they are disjoint, like the instances of
       // different services.
       return ranges.applyAsInt(exchange.random) * keys;
     }
 
     @Override
-    public void write(ByteBuf out, Exchange exchange) {
+    public void write(ByteBuf out, OperationState exchange) {
       int first = firstKey(exchange);
       space.writeKey(out, 1, first);
       if (keys > 1) {
@@ -66,7 +66,7 @@ final class Reads {
 
     /** Parses from an array, because a {@link ByteBuf} checks its state on every byte. */
     @Override
-    public void read(ByteBuf reply, Exchange exchange) {
+    public void read(ByteBuf reply, OperationState exchange) {
       int length = reply.readableBytes();
       boolean shared = reply.hasArray();
       byte[] bytes = shared ? reply.array() : ByteBufUtil.getBytes(reply);
@@ -77,12 +77,12 @@ final class Reads {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
           switch (tag) {
             case KEY_VALUES -> keyValue(in, bytes, start, first + exchange.found, exchange);
-            case COUNT -> exchange.memory = in.readInt64();
+            case COUNT -> exchange.carried = in.readInt64();
             default -> in.skipField(tag);
           }
         }
       } catch (IOException e) {
-        exchange.wrong = "cannot decode a response";
+        exchange.error = "cannot decode a response";
       }
       reply.skipBytes(length);
     }
@@ -92,7 +92,7 @@ final class Reads {
      * corresponds to {@code bytes[start]}.
      */
     private void keyValue(
-        CodedInputStream in, byte[] bytes, int start, int index, Exchange exchange)
+        CodedInputStream in, byte[] bytes, int start, int index, OperationState exchange)
         throws IOException {
       int length = in.readRawVarint32();
       int end = in.getTotalBytesRead() + length;
@@ -114,17 +114,17 @@ final class Reads {
           in.skipField(tag);
         }
       }
-      if (space.data().isRight(index, bytes, keyAt, keyBytes, valueAt, valueBytes)) {
+      if (space.data().isCorrect(index, bytes, keyAt, keyBytes, valueAt, valueBytes)) {
         exchange.found++;
       } else {
-        exchange.wrong = "a key has another key's value";
+        exchange.error = "a key has another key's value";
       }
     }
 
     @Override
-    public boolean complete(Exchange exchange) {
-      if (exchange.found != keys && exchange.wrong == null) {
-        exchange.wrong = "found " + exchange.found + " keys instead of " + keys;
+    public boolean complete(OperationState exchange) {
+      if (exchange.found != keys && exchange.error == null) {
+        exchange.error = "found " + exchange.found + " keys instead of " + keys;
       }
       return true;
     }
@@ -137,19 +137,19 @@ final class Reads {
     }
 
     @Override
-    int firstKey(Exchange exchange) {
+    int firstKey(OperationState exchange) {
       return 0;
     }
 
     @Override
-    public void write(ByteBuf out, Exchange exchange) {
+    public void write(ByteBuf out, OperationState exchange) {
       writePage(out, space, 0, space.count(), keys);
     }
 
     @Override
-    public boolean complete(Exchange exchange) {
-      if (exchange.memory != space.count()) {
-        exchange.wrong = "counted " + exchange.memory + " keys instead of " + space.count();
+    public boolean complete(OperationState exchange) {
+      if (exchange.carried != space.count()) {
+        exchange.error = "counted " + exchange.carried + " keys instead of " + space.count();
       }
       return super.complete(exchange);
     }
@@ -168,18 +168,18 @@ final class Reads {
     }
 
     @Override
-    public void write(ByteBuf out, Exchange exchange) {
+    public void write(ByteBuf out, OperationState exchange) {
       int first = firstKey(exchange);
       writePage(out, space, first + exchange.step * PAGE, first + keys, PAGE);
     }
 
     @Override
-    public boolean complete(Exchange exchange) {
+    public boolean complete(OperationState exchange) {
       int pages = exchange.step + 1;
       if (exchange.found < Math.min(keys, pages * PAGE)) {
-        exchange.wrong = "found " + exchange.found + " keys on " + pages + " pages";
+        exchange.error = "found " + exchange.found + " keys on " + pages + " pages";
       }
-      return exchange.found >= keys || exchange.wrong != null;
+      return exchange.found >= keys || exchange.error != null;
     }
   }
 
@@ -190,12 +190,12 @@ final class Reads {
     }
 
     @Override
-    public String path(Exchange exchange) {
+    public String path(OperationState exchange) {
       return "/etcdserverpb.KV/RangeStream";
     }
 
     @Override
-    public void read(ByteBuf reply, Exchange exchange) {
+    public void read(ByteBuf reply, OperationState exchange) {
       if (Protobuf.seek(reply, 1 << 3 | Protobuf.BYTES, reply.writerIndex())) {
         Protobuf.readVarint(reply);
         super.read(reply, exchange);

@@ -13,7 +13,7 @@ import org.HdrHistogram.Histogram;
  */
 public final class Recorder {
 
-  private static final long LONGEST_US = TimeUnit.MINUTES.toMicros(2);
+  private static final long MAX_LATENCY_US = TimeUnit.MINUTES.toMicros(2);
   private static final int DIGITS = 3;
   private static final int MAX_REASONS = 10;
 
@@ -32,12 +32,12 @@ public final class Recorder {
 
   /** Creates a histogram for latencies in microseconds. */
   static Histogram newHistogram() {
-    return new Histogram(1, LONGEST_US, DIGITS);
+    return new Histogram(1, MAX_LATENCY_US, DIGITS);
   }
 
   /** Records one latency, capped at two minutes. */
   static void record(Histogram latencies, long intendedNs, long nowNs) {
-    latencies.recordValue(Math.min(LONGEST_US, Math.max(1, (nowNs - intendedNs) / 1_000)));
+    latencies.recordValue(Math.min(MAX_LATENCY_US, Math.max(1, (nowNs - intendedNs) / 1_000)));
   }
 
   void succeeded(int operation, long intendedNs, long nowNs) {

@@ -3,14 +3,14 @@ package io.mooring.bench.load;
 import io.mooring.bench.support.Text;
 
 /**
- * The size of a simulated {@link Registry} and the behavior of its clients. Instances are assigned
- * round-robin to services and to clients, and watchers to services.
+ * The size of a simulated {@link RegistryClients} and the behavior of its clients. Instances are
+ * assigned round-robin to services and to clients, and watchers to services.
  *
  * @param prefixFormat the format of a service's key prefix, with a placeholder for its number
  * @param valueBytes the value size; 0 for values that contain only the change number
  * @param watchConnections the number of dedicated watch connections, on which each watcher has its
  *     own stream; 0 if watchers use the clients' connections, with one shared stream per client
- * @param callsAtOnce the concurrency of registration and of replacements at full speed
+ * @param concurrency the concurrency of registration and of replacements at full speed
  */
 public record RegistryShape(
     int instances,
@@ -22,7 +22,7 @@ public record RegistryShape(
     String prefixFormat,
     int valueBytes,
     int watchConnections,
-    int callsAtOnce) {
+    int concurrency) {
 
   private static final int MAX_RENEWALS_PER_SECOND = 200_000;
 
@@ -44,7 +44,7 @@ public record RegistryShape(
   static final String RECORD_START = "{\"change\":1";
 
   private static final int RECORD_BYTES =
-      RECORD_START.length() + GeneratedData.Values.RECORDS.usualBytes();
+      RECORD_START.length() + GeneratedData.Values.RECORDS.defaultBytes();
 
   /** How clients connect and renew. */
   public enum Style {
@@ -116,7 +116,7 @@ public record RegistryShape(
    * measurement without being renewed.
    */
   public static RegistryShape fleet(int instances) {
-    return production(instances, 10, Programs.SERVICES).withTtl(3_600);
+    return production(instances, 10, TransientClients.SERVICES).withTtl(3_600);
   }
 
   private static RegistryShape production(
@@ -149,7 +149,7 @@ public record RegistryShape(
     return with(style, seconds);
   }
 
-  /** Returns this shape for clients that renew only when {@link Traffic} tells them to. */
+  /** Returns this shape for clients that renew only when {@link OpenLoopTraffic} tells them to. */
   public RegistryShape unrenewed() {
     return with(Style.UNRENEWED, ttlSeconds);
   }
@@ -165,7 +165,7 @@ public record RegistryShape(
         prefixFormat,
         valueBytes,
         watchConnections,
-        callsAtOnce);
+        concurrency);
   }
 
   String prefix(int service) {

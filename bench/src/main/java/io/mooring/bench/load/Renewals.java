@@ -6,8 +6,8 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
-import io.mooring.bench.client.Connection;
-import io.mooring.bench.client.Replies;
+import io.mooring.bench.client.GrpcConnection;
+import io.mooring.bench.client.ResponseListener;
 import io.mooring.bench.load.RegistryShape.Style;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -22,8 +22,8 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the leases of a {@link Registry} alive in the given {@link Style}. Runs on the registry's
- * event loop.
+ * Keeps the leases of a {@link RegistryClients} alive in the given {@link Style}. Runs on the
+ * registry's event loop.
  */
 final class Renewals {
 
@@ -45,10 +45,10 @@ final class Renewals {
   private final Style style;
   private final long ttlNs;
   private final long periodNs;
-  private final IntConsumer lost;
+  private final IntConsumer onExpired;
   private final List<Stream> streams = new ArrayList<>();
   private final ByteBuf request = Unpooled.buffer();
-  private final LongAdder answered = new LongAdder();
+  private final LongAdder succeeded = new LongAdder();
   private final SplittableRandom phases = new SplittableRandom(1);
   private final long createdNs = System.nanoTime();
 
@@ -59,7 +59,7 @@ final class Renewals {
   private final long[] leases;
   private final long[] sentNs;
   private final @Nullable Future<?>[] timers;
-  private final BitSet kept = new BitSet();
+  private final BitSet renewing = new BitSet();
 
   private long batched;
   private boolean stopped;
@@ -68,14 +68,14 @@ final class Renewals {
    * Creates the renewal state for instances that have no leases yet.
    *
    * @param links the links, to which instances are assigned round-robin
-   * @param lost receives each instance whose renewal response says that its lease has expired
+   * @param onExpired receives each instance whose renewal response says that its lease has expired
    */
-  Renewals(EventLoop loop, RegistryShape shape, List<Link> links, IntConsumer lost) {
+  Renewals(EventLoop loop, RegistryShape shape, List<ClientChannel> links, IntConsumer onExpired) {
     this.loop = loop;
     this.style = shape.style();
     this.ttlNs = SECONDS.toNanos(shape.ttlSeconds());
     this.periodNs = ttlNs / PER_TTL;
-    this.lost = lost;
+    this.onExpired = onExpired;
     leases = new long[shape.instances()];
     sentNs = new long[leases.length];
     timers = new Future<?>[leases.length];
@@ -87,8 +87,8 @@ final class Renewals {
   }
 
   /** Returns how many renewals have succeeded so far. May be called from any thread. */
-  long answered() {
-    return answered.sum();
+  long succeeded() {
+    return succeeded.sum();
   }
 
   long lease(int instance) {
@@ -110,8 +110,8 @@ final class Renewals {
   }
 
   /** Starts renewing a lease that has just been granted. */
-  void keep(int instance) {
-    kept.set(instance);
+  void startRenewing(int instance) {
+    renewing.set(instance);
     long nowNs = System.nanoTime();
     sentNs[instance] = nowNs;
     if (style == Style.GO || style == Style.JAVA) {
@@ -120,8 +120,8 @@ final class Renewals {
   }
 
   /** Stops renewing an instance's lease, leaving it to expire. */
-  void drop(int instance) {
-    kept.clear(instance);
+  void stopRenewing(int instance) {
+    renewing.clear(instance);
     cancelTimer(instance);
   }
 
@@ -134,7 +134,7 @@ final class Renewals {
   void stop() {
     stopped = true;
     for (int instance = 0; instance < leases.length; instance++) {
-      drop(instance);
+      stopRenewing(instance);
     }
   }
 
@@ -142,13 +142,13 @@ final class Renewals {
     if (stopped) {
       return;
     }
-    Link link = streams.get(0).link;
-    if (link.usable() != null) {
+    ClientChannel link = streams.get(0).link;
+    if (link.nextConnection() != null) {
       long due =
           (long) ((double) (System.nanoTime() - createdNs) / ttlNs * PER_TTL * leases.length);
       for (batched = Math.max(batched, due - leases.length); batched < due; batched++) {
         int instance = (int) (batched % leases.length);
-        if (kept.get(instance)) {
+        if (renewing.get(instance)) {
           stream(instance).send(instance);
         }
       }
@@ -191,20 +191,20 @@ final class Renewals {
   /**
    * A keepalive stream that is opened on demand. A Java client opens a new one for each renewal.
    */
-  private final class Stream implements Replies {
-    final Link link;
+  private final class Stream implements ResponseListener {
+    final ClientChannel link;
     final long phaseNs;
-    private Connection.@Nullable Call open;
+    private GrpcConnection.@Nullable Call open;
 
-    Stream(Link link, long phaseNs) {
+    Stream(ClientChannel link, long phaseNs) {
       this.link = link;
       this.phaseNs = phaseNs;
     }
 
     void send(int instance) {
-      Connection.@Nullable Call call = open;
+      GrpcConnection.@Nullable Call call = open;
       if (call == null) {
-        @Nullable Connection connection = link.usable();
+        @Nullable GrpcConnection connection = link.nextConnection();
         if (connection == null) {
           return;
         }
@@ -220,15 +220,15 @@ final class Renewals {
     public void message(ByteBuf message) {
       long id = Protobuf.number(message, LeaseKeepAliveResponse.ID_FIELD_NUMBER);
       int instance = Math.floorMod(id - firstLease, leases.length);
-      if (!kept.get(instance) || lease(instance) != id) {
+      if (!renewing.get(instance) || lease(instance) != id) {
         return;
       }
       if (Protobuf.number(message, LeaseKeepAliveResponse.TTL_FIELD_NUMBER) <= 0) {
-        drop(instance);
-        lost.accept(instance);
+        stopRenewing(instance);
+        onExpired.accept(instance);
         return;
       }
-      answered.increment();
+      succeeded.increment();
       if (style != Style.BATCHED) {
         long fromNs = style == Style.GO ? System.nanoTime() : sentNs[instance];
         renewAt(instance, fromNs + periodNs);

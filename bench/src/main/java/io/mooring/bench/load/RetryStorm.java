@@ -1,9 +1,9 @@
 package io.mooring.bench.load;
 
-import io.mooring.bench.client.Connection;
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.Replies;
+import io.mooring.bench.client.GrpcConnection;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.client.ResponseListener;
 import io.mooring.bench.support.Waits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -40,8 +40,8 @@ public final class RetryStorm {
 
   private final EventLoop loop;
   private final Operation put;
-  private final List<Link> links = new ArrayList<>();
-  private final Exchange exchange = new Exchange(0);
+  private final List<ClientChannel> links = new ArrayList<>();
+  private final OperationState exchange = new OperationState(0);
   private final ByteBuf request = Unpooled.buffer();
   private final SplittableRandom random;
 
@@ -49,7 +49,7 @@ public final class RetryStorm {
   private final ArrayDeque<Put> sent = new ArrayDeque<>();
 
   private final double[] rates;
-  private final boolean retriesRefused;
+  private final boolean retriesRejected;
   private final Outcome outcome;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
   private long startNs;
@@ -73,21 +73,21 @@ public final class RetryStorm {
   }
 
   private RetryStorm(
-      Connector connector,
+      GrpcConnector connector,
       List<Endpoint> members,
       Mix write,
       double[] rates,
-      boolean retriesRefused,
+      boolean retriesRejected,
       int seed) {
     this.random = new SplittableRandom(seed);
     this.loop = connector.nextLoop();
     this.put = write.operation(0);
     this.rates = rates;
-    this.retriesRefused = retriesRefused;
+    this.retriesRejected = retriesRejected;
     this.outcome =
         new Outcome(new long[rates.length], new long[rates.length], new long[rates.length]);
     for (int i = 0; i < members.size(); i++) {
-      links.add(new Link(connector, loop, members, i));
+      links.add(new ClientChannel(connector, loop, members, i));
     }
   }
 
@@ -95,28 +95,28 @@ public final class RetryStorm {
    * Runs for one second at each rate, and blocks until finished.
    *
    * @param write a mix with one operation, which must be a single call
-   * @param retriesRefused whether to also retry a rejected put, one second after it was sent
+   * @param retriesRejected whether to also retry a rejected put, one second after it was sent
    */
   public static Outcome run(
-      Connector connector,
+      GrpcConnector connector,
       List<Endpoint> members,
       Mix write,
       double[] rates,
-      boolean retriesRefused,
-      Load.Progress watcher)
+      boolean retriesRejected,
+      ClientPool.PhaseListener listener)
       throws IOException {
     double[] shares = Arrays.stream(rates).map(rate -> rate / connector.threads()).toArray();
     List<RetryStorm> storms = new ArrayList<>();
     for (int i = 0; i < connector.threads(); i++) {
-      storms.add(new RetryStorm(connector, members, write, shares, retriesRefused, i));
-      for (Link link : storms.get(i).links) {
+      storms.add(new RetryStorm(connector, members, write, shares, retriesRejected, i));
+      for (ClientChannel link : storms.get(i).links) {
         Waits.await(link.connect(), 60);
       }
     }
     var all =
         CompletableFuture.allOf(
             storms.stream().map(RetryStorm::start).toArray(CompletableFuture[]::new));
-    Load.follow(all, System.nanoTime(), () -> 0, watcher, () -> {});
+    ClientPool.awaitPhase(all, System.nanoTime(), () -> 0, listener, () -> {});
     return storms.stream().map(storm -> storm.outcome).reduce(Outcome::plus).orElseThrow();
   }
 
@@ -127,7 +127,7 @@ public final class RetryStorm {
         .whenCompleteAsync(
             (ended, failure) -> {
               ticks.cancel(false);
-              links.forEach(Link::close);
+              links.forEach(ClientChannel::close);
             },
             loop);
   }
@@ -150,7 +150,7 @@ public final class RetryStorm {
       arrivals.take();
       new Put().send(nowNs);
     }
-    links.forEach(Link::flush);
+    links.forEach(ClientChannel::flush);
   }
 
   private boolean isOldestDue(long nowNs) {
@@ -161,18 +161,18 @@ public final class RetryStorm {
     return (int) (elapsedNs / SECOND_NS);
   }
 
-  private final class Put implements Replies {
+  private final class Put implements ResponseListener {
     private int attempts;
     private long sentNs;
     private boolean succeeded;
-    private Connection.@Nullable Call call;
+    private GrpcConnection.@Nullable Call call;
 
     void send(long nowNs) {
       attempts++;
       outcome.sent[secondOf(nowNs)]++;
       sentNs = nowNs;
       sent.add(this);
-      Connection connection = links.get(random.nextInt(links.size())).usable();
+      GrpcConnection connection = links.get(random.nextInt(links.size())).nextConnection();
       if (connection != null) {
         connection.setTimeout(1);
         exchange.begin(random.nextLong());
@@ -189,7 +189,7 @@ public final class RetryStorm {
       if (call != null) {
         call.cancel();
       }
-      if (attempts < ATTEMPTS && (call != null || retriesRefused)) {
+      if (attempts < ATTEMPTS && (call != null || retriesRejected)) {
         send(nowNs);
       }
     }

@@ -1,7 +1,7 @@
 package io.mooring.bench.load;
 
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Watchers that all receive the same numbered changes. They share connections, like the watches of
  * one process, and are confined to one event loop.
  */
-final class WatcherGroup implements Watcher.Observer {
+final class WatcherGroup implements ResumingWatcher.Observer {
 
   /**
    * Is notified, on the group's event loop, when all of the group's watchers have received a
@@ -32,14 +32,14 @@ final class WatcherGroup implements Watcher.Observer {
 
   private final EventLoop loop;
   private final Observer observer;
-  private final List<Link> links = new ArrayList<>();
-  private final List<Watcher> watchers = new ArrayList<>();
+  private final List<ClientChannel> links = new ArrayList<>();
+  private final List<ResumingWatcher> watchers = new ArrayList<>();
 
   /** The number of watchers that have received each change, indexed by change number. */
-  private int[] views = new int[1 << 10];
+  private int[] deliveries = new int[1 << 10];
 
   /** When the first watcher received each change. */
-  private long[] firstsNs = new long[views.length];
+  private long[] firstsNs = new long[deliveries.length];
 
   private final AtomicLong events = new AtomicLong();
 
@@ -49,7 +49,7 @@ final class WatcherGroup implements Watcher.Observer {
    * @param connections the number of connections that the watchers share
    */
   WatcherGroup(
-      Connector connector,
+      GrpcConnector connector,
       EventLoop loop,
       List<Endpoint> endpoints,
       String prefix,
@@ -59,16 +59,16 @@ final class WatcherGroup implements Watcher.Observer {
     this.loop = loop;
     this.observer = observer;
     for (int i = 0; i < connections; i++) {
-      links.add(new Link(connector, loop, endpoints, i));
+      links.add(new ClientChannel(connector, loop, endpoints, i));
     }
     for (int i = 0; i < watcherCount; i++) {
-      watchers.add(new Watcher(links.get(i % connections), prefix, this));
+      watchers.add(new ResumingWatcher(links.get(i % connections), prefix, this));
     }
   }
 
   /** Starts all watchers. The future completes when the server has accepted each of them. */
   CompletableFuture<Void> start() {
-    return Watcher.startAll(watchers, loop, 0);
+    return ResumingWatcher.startAll(watchers, loop, 0);
   }
 
   /** Returns the total number of events received so far. May be called from any thread. */
@@ -87,7 +87,7 @@ final class WatcherGroup implements Watcher.Observer {
         () -> {
           long missing = 0;
           for (int i = first; i < end; i++) {
-            missing += watchers.size() - (i < views.length ? views[i] : 0);
+            missing += watchers.size() - (i < deliveries.length ? deliveries[i] : 0);
           }
           return missing;
         },
@@ -96,22 +96,22 @@ final class WatcherGroup implements Watcher.Observer {
 
   /** Stops all watchers and closes their connections. */
   void close() {
-    loop.execute(() -> links.forEach(Link::close));
+    loop.execute(() -> links.forEach(ClientChannel::close));
   }
 
   @Override
   public void changed(int change) {
     events.lazySet(events.get() + 1);
-    if (change >= views.length) {
-      int length = Math.max(change + 1, 2 * views.length);
-      views = Arrays.copyOf(views, length);
+    if (change >= deliveries.length) {
+      int length = Math.max(change + 1, 2 * deliveries.length);
+      deliveries = Arrays.copyOf(deliveries, length);
       firstsNs = Arrays.copyOf(firstsNs, length);
     }
-    views[change]++;
-    if (views[change] == 1) {
+    deliveries[change]++;
+    if (deliveries[change] == 1) {
       firstsNs[change] = System.nanoTime();
     }
-    if (views[change] == watchers.size()) {
+    if (deliveries[change] == watchers.size()) {
       observer.seenByAll(change, firstsNs[change], System.nanoTime());
     }
   }

@@ -1,9 +1,9 @@
 package io.mooring.bench.load;
 
-import io.mooring.bench.client.Connection;
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.Replies;
+import io.mooring.bench.client.GrpcConnection;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.client.ResponseListener;
 import io.mooring.bench.support.Waits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // fire-and-forget timers and callbacks
 final class Worker {
 
-  private static final long LONGEST_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
+  private static final long RESPONSE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
   private static final long RETRY_MS = 20;
 
   private final EventLoop loop;
-  private final List<Link> links = new ArrayList<>();
+  private final List<ClientChannel> links = new ArrayList<>();
   private final List<Client> clients = new ArrayList<>();
   private final ArrayDeque<Client> idle = new ArrayDeque<>();
   private final SplittableRandom random;
@@ -66,14 +66,18 @@ final class Worker {
 
   /** Opens connections and creates clients that share them evenly. */
   CompletableFuture<Void> connect(
-      Connector connector, List<Endpoint> endpoints, int connections, int firstClient, int count) {
+      GrpcConnector connector,
+      List<Endpoint> endpoints,
+      int connections,
+      int firstClient,
+      int count) {
     for (int i = 0; i < connections; i++) {
-      links.add(new Link(connector, loop, endpoints, i));
+      links.add(new ClientChannel(connector, loop, endpoints, i));
     }
     for (int i = 0; i < count; i++) {
       clients.add(new Client(links.get(i % connections), firstClient + i));
     }
-    return Waits.all(links.stream().map(Link::connect).toList());
+    return Waits.all(links.stream().map(ClientChannel::connect).toList());
   }
 
   /** Runs one phase. The future completes when every response has arrived or timed out. */
@@ -93,12 +97,12 @@ final class Worker {
               client.begin(next, System.nanoTime());
             }
           }
-          links.forEach(Link::flush);
+          links.forEach(ClientChannel::flush);
         });
     return next.done;
   }
 
-  void spread() {
+  void rebalance() {
     loop.execute(() -> IntStream.range(0, links.size()).forEach(i -> links.get(i).moveTo(i)));
   }
 
@@ -123,7 +127,7 @@ final class Worker {
   void close() {
     loop.execute(
         () -> {
-          links.forEach(Link::close);
+          links.forEach(ClientChannel::close);
           request.release();
         });
   }
@@ -133,7 +137,7 @@ final class Worker {
     while (!idle.isEmpty() && now.arrivals.isDue(System.nanoTime())) {
       idle.remove().begin(now, now.arrivals.take());
     }
-    links.forEach(Link::flush);
+    links.forEach(ClientChannel::flush);
   }
 
   private void finish(Phase now) {
@@ -145,7 +149,7 @@ final class Worker {
     while (now.arrivals.isDue(endNs)) {
       now.recorder.unsent(now.mix.choose(random.nextLong()), now.arrivals.take(), endNs);
     }
-    awaitReplies(now, endNs + LONGEST_WAIT_NS);
+    awaitReplies(now, endNs + RESPONSE_TIMEOUT_NS);
   }
 
   private void awaitReplies(Phase now, long deadlineNs) {
@@ -161,24 +165,24 @@ final class Worker {
       loop.schedule(() -> awaitReplies(now, deadlineNs), 5, TimeUnit.MILLISECONDS);
     } else {
       clients.forEach(Client::closeStream);
-      links.forEach(Link::flush);
+      links.forEach(ClientChannel::flush);
       now.done.complete(now.recorder);
     }
   }
 
-  private final class Client implements Replies {
-    private final Link link;
-    private final Exchange exchange;
+  private final class Client implements ResponseListener {
+    private final ClientChannel link;
+    private final OperationState exchange;
     private boolean busy;
-    private boolean answered;
+    private boolean hasResponse;
     private int index;
     private long intendedNs;
-    private Connection.@Nullable Call call;
-    private Connection.@Nullable Call sharedStream;
+    private GrpcConnection.@Nullable Call call;
+    private GrpcConnection.@Nullable Call sharedStream;
 
-    Client(Link link, int number) {
+    Client(ClientChannel link, int number) {
       this.link = link;
-      this.exchange = new Exchange(number);
+      this.exchange = new OperationState(number);
     }
 
     void begin(Phase now, long intended) {
@@ -194,13 +198,13 @@ final class Worker {
     }
 
     private void step(Phase now) {
-      @Nullable Connection connection = link.usable();
+      @Nullable GrpcConnection connection = link.nextConnection();
       if (connection == null) {
         failed(now, "no connection");
         return;
       }
       Operation operation = operation(now);
-      answered = false;
+      hasResponse = false;
       request.clear();
       operation.write(request, exchange);
       String path = operation.path(exchange);
@@ -227,7 +231,7 @@ final class Worker {
       if (now == null || !busy) {
         return;
       }
-      answered = true;
+      hasResponse = true;
       operation(now).read(message, exchange);
       if (operation(now).style() == Operation.Style.STREAM_EACH) {
         if (call != null) {
@@ -245,7 +249,7 @@ final class Worker {
       }
       if (status != OK) {
         failed(now, reason.isEmpty() ? "gRPC status " + status : reason);
-      } else if (!answered) {
+      } else if (!hasResponse) {
         failed(now, "empty response");
       } else {
         stepEnded(now);
@@ -254,8 +258,8 @@ final class Worker {
 
     private void stepEnded(Phase now) {
       boolean complete = operation(now).complete(exchange);
-      if (exchange.wrong != null) {
-        failed(now, "incorrect response: " + exchange.wrong);
+      if (exchange.error != null) {
+        failed(now, "incorrect response: " + exchange.error);
       } else if (complete) {
         long nowNs = System.nanoTime();
         now.recorder.succeeded(index, intendedNs, nowNs);
@@ -308,7 +312,7 @@ final class Worker {
     }
 
     /** Receives the responses on the stream that stays open between operations. */
-    private final class SharedReplies implements Replies {
+    private final class SharedReplies implements ResponseListener {
       @Override
       public void message(ByteBuf message) {
         @Nullable Phase now = phase;

@@ -68,9 +68,9 @@ final class Writes {
   /** An operation that writes. */
   interface Write extends Operation {
     @Override
-    default void read(ByteBuf reply, Exchange exchange) {
+    default void read(ByteBuf reply, OperationState exchange) {
       if (revision(reply) <= 0) {
-        exchange.wrong = "the response to a write has no revision";
+        exchange.error = "the response to a write has no revision";
       }
     }
 
@@ -87,12 +87,12 @@ final class Writes {
     }
 
     @Override
-    public String path(Exchange exchange) {
+    public String path(OperationState exchange) {
       return PUT;
     }
 
     @Override
-    public void write(ByteBuf out, Exchange exchange) {
+    public void write(ByteBuf out, OperationState exchange) {
       put(out, space, keys.applyAsInt(exchange.random), exchange.random);
     }
   }
@@ -105,12 +105,12 @@ final class Writes {
     private static final int CONDITION_BYTES = 4;
 
     @Override
-    public String path(Exchange exchange) {
+    public String path(OperationState exchange) {
       return "/etcdserverpb.KV/Txn";
     }
 
     @Override
-    public void write(ByteBuf out, Exchange exchange) {
+    public void write(ByteBuf out, OperationState exchange) {
       int key = put.keys.applyAsInt(exchange.random);
       int keyBytes = Protobuf.fieldSize(put.space.data().keyBytes(key));
       Protobuf.writeBytesHeader(out, TxnRequest.COMPARE_FIELD_NUMBER, keyBytes + CONDITION_BYTES);
@@ -121,9 +121,9 @@ final class Writes {
     }
 
     @Override
-    public void read(ByteBuf reply, Exchange exchange) {
+    public void read(ByteBuf reply, OperationState exchange) {
       if (Protobuf.number(reply, TxnResponse.SUCCEEDED_FIELD_NUMBER) != 1) {
-        exchange.wrong = "a transaction's comparison did not find its key";
+        exchange.error = "a transaction's comparison did not find its key";
       }
     }
   }
@@ -134,12 +134,12 @@ final class Writes {
     private static final int FIRST_KEY = 2_000_000_000;
 
     @Override
-    public String path(Exchange exchange) {
+    public String path(OperationState exchange) {
       return exchange.step == 0 ? PUT : "/etcdserverpb.KV/DeleteRange";
     }
 
     @Override
-    public void write(ByteBuf out, Exchange exchange) {
+    public void write(ByteBuf out, OperationState exchange) {
       Protobuf.writeBytesHeader(out, 1, GeneratedData.KEY_BYTES);
       GeneratedData.writeNumberedKey(out, FIRST_KEY + exchange.client);
       if (exchange.step == 0) {
@@ -148,7 +148,7 @@ final class Writes {
     }
 
     @Override
-    public void read(ByteBuf reply, Exchange exchange) {
+    public void read(ByteBuf reply, OperationState exchange) {
       Write.super.read(reply, exchange);
       if (exchange.step == 1) {
         exchange.found = (int) Protobuf.number(reply, DeleteRangeResponse.DELETED_FIELD_NUMBER);
@@ -156,11 +156,11 @@ final class Writes {
     }
 
     @Override
-    public boolean complete(Exchange exchange) {
+    public boolean complete(OperationState exchange) {
       if (exchange.step == 1 && exchange.found != 1) {
-        exchange.wrong = "deleted " + exchange.found + " keys instead of 1";
+        exchange.error = "deleted " + exchange.found + " keys instead of 1";
       }
-      return exchange.step == 1 || exchange.wrong != null;
+      return exchange.step == 1 || exchange.error != null;
     }
   }
 
@@ -175,17 +175,17 @@ final class Writes {
     private static final int COUNTERS = 16;
     private static final int MAX_ATTEMPTS = 1_000;
 
-    private static ByteString key(Exchange exchange) {
+    private static ByteString key(OperationState exchange) {
       return ByteString.copyFromUtf8(PREFIX + exchange.pick(COUNTERS));
     }
 
     @Override
-    public String path(Exchange exchange) {
+    public String path(OperationState exchange) {
       return exchange.step % 2 == 0 ? "/etcdserverpb.KV/Range" : "/etcdserverpb.KV/Txn";
     }
 
     @Override
-    public void write(ByteBuf out, Exchange exchange) {
+    public void write(ByteBuf out, OperationState exchange) {
       ByteString key = key(exchange);
       if (exchange.step % 2 == 0) {
         Protobuf.writeBytesHeader(out, 1, key.size());
@@ -199,17 +199,17 @@ final class Writes {
                   Compare.newBuilder()
                       .setKey(key)
                       .setTarget(Compare.CompareTarget.MOD)
-                      .setModRevision(exchange.memory))
+                      .setModRevision(exchange.carried))
               .addSuccess(RequestOp.newBuilder().setRequestPut(put))
               .build();
       out.writeBytes(txn.toByteArray());
     }
 
     @Override
-    public void read(ByteBuf reply, Exchange exchange) {
+    public void read(ByteBuf reply, OperationState exchange) {
       Write.super.read(reply, exchange);
       if (exchange.step % 2 == 0) {
-        exchange.memory =
+        exchange.carried =
             Protobuf.nestedNumber(
                 reply, RangeResponse.KVS_FIELD_NUMBER, KeyValue.MOD_REVISION_FIELD_NUMBER);
       } else {
@@ -218,11 +218,11 @@ final class Writes {
     }
 
     @Override
-    public boolean complete(Exchange exchange) {
+    public boolean complete(OperationState exchange) {
       if (exchange.step >= MAX_ATTEMPTS) {
-        exchange.wrong = "no success in " + MAX_ATTEMPTS / 2 + " attempts";
+        exchange.error = "no success in " + MAX_ATTEMPTS / 2 + " attempts";
       }
-      return exchange.found == 1 || exchange.wrong != null;
+      return exchange.found == 1 || exchange.error != null;
     }
   }
 
@@ -230,17 +230,17 @@ final class Writes {
   record SameTxn(ByteString request) implements Operation {
 
     @Override
-    public String path(Exchange exchange) {
+    public String path(OperationState exchange) {
       return "/etcdserverpb.KV/Txn";
     }
 
     @Override
-    public void write(ByteBuf out, Exchange exchange) {
+    public void write(ByteBuf out, OperationState exchange) {
       out.writeBytes(request.asReadOnlyByteBuffer());
     }
 
     @Override
-    public void read(ByteBuf reply, Exchange exchange) {
+    public void read(ByteBuf reply, OperationState exchange) {
       // Only the status matters.
     }
 

@@ -7,7 +7,7 @@ import picocli.CommandLine.Option;
 
 /** The option for how often the benchmark compacts the servers that it started. */
 public final class CompactionOptions {
-  private static final double USUAL_SECONDS = 4;
+  private static final double DEFAULT_SECONDS = 4;
 
   @Option(
       names = "--compaction",
@@ -27,7 +27,7 @@ public final class CompactionOptions {
     if (!run.endpoints().isEmpty()) {
       return 0; // never compact a user's cluster, and treat the other targets alike
     }
-    return Objects.requireNonNullElse(seconds, store.versions() > 1 ? 0 : USUAL_SECONDS);
+    return Objects.requireNonNullElse(seconds, store.versions() > 1 ? 0 : DEFAULT_SECONDS);
   }
 
   /** Returns a sentence for the report, with a leading space. */

@@ -18,13 +18,13 @@ import picocli.CommandLine.Model.OptionSpec;
 /**
  * The types and valid ranges of options. An option has the same type in every workload that
  * declares it. A converter rejects a value with an {@link IllegalArgumentException} that says what
- * is allowed, and {@link Arguments} adds the option's name.
+ * is allowed, and {@link RawOptions} adds the option's name.
  */
 final class Converters {
 
-  private static final Duration SHORTEST = Duration.ofMillis(100);
-  private static final Duration LONGEST = Duration.ofHours(1);
-  private static final Duration LONGEST_DELAY = Duration.ofMillis(100);
+  private static final Duration MIN_DURATION = Duration.ofMillis(100);
+  private static final Duration MAX_DURATION = Duration.ofHours(1);
+  private static final Duration MAX_DELAY = Duration.ofMillis(100);
   private static final EngineOption<Long> SIZE = EngineOption.bytes("size", "", 10, 1 << 20);
   private static final EngineOption<Long> QUOTA =
       EngineOption.bytes("quota", "", 8 << 20, 1L << 40);
@@ -40,9 +40,9 @@ final class Converters {
     }
   }
 
-  private final Program program;
+  private final HostApplication program;
 
-  Converters(Program program) {
+  Converters(HostApplication program) {
     this.program = program;
   }
 
@@ -128,7 +128,7 @@ final class Converters {
    */
   private double seconds(String text) {
     @Nullable Duration time = program.duration(text.matches("[0-9.]+") ? text + "s" : text);
-    if (time == null || time.compareTo(SHORTEST) < 0 || time.compareTo(LONGEST) > 0) {
+    if (time == null || time.compareTo(MIN_DURATION) < 0 || time.compareTo(MAX_DURATION) > 0) {
       throw new IllegalArgumentException("must be a duration from 0.1s to 1h, such as 0.5s or 2m");
     }
     return time.toNanos() / 1e9;
@@ -136,7 +136,7 @@ final class Converters {
 
   private long delayNs(String text) {
     @Nullable Duration time = program.duration(text);
-    if (time == null || time.isNegative() || time.compareTo(LONGEST_DELAY) > 0) {
+    if (time == null || time.isNegative() || time.compareTo(MAX_DELAY) > 0) {
       throw new IllegalArgumentException("must be a duration of up to 100ms, such as 2ms");
     }
     return time.toNanos();
@@ -146,12 +146,13 @@ final class Converters {
   private static Path input(String text) {
     Path file = Path.of(text);
     if (!Files.isReadable(file) || Files.isDirectory(file)) {
-      throw new IllegalArgumentException("cannot read %s: %s".formatted(text, whyNot(file)));
+      throw new IllegalArgumentException(
+          "cannot read %s: %s".formatted(text, unreadableReason(file)));
     }
     return file;
   }
 
-  private static String whyNot(Path file) {
+  private static String unreadableReason(Path file) {
     if (Files.isDirectory(file)) {
       return "it is a directory";
     }

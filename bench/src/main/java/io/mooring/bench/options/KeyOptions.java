@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 public final class KeyOptions {
 
   /** The options that {@code --from} overrides. */
-  public static final List<String> OF_GENERATED_DATA =
+  public static final List<String> GENERATED_DATA_OPTIONS =
       List.of("--keys", "--values", "--value-size");
 
   @Option(
@@ -57,7 +57,7 @@ public final class KeyOptions {
           backup != null
               ? backups.apply(backup)
               : new GeneratedData(
-                  count, valueBytes == null ? values.usualBytes() : valueBytes, values);
+                  count, valueBytes == null ? values.defaultBytes() : valueBytes, values);
     }
     return data;
   }

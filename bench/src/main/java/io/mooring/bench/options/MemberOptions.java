@@ -16,15 +16,15 @@ public final class MemberOptions {
               + " rolling or overload]")
   private @Nullable Integer count;
 
-  private int usualCount = 1;
+  private int defaultCount = 1;
 
   /** Raises the default size, for a workload that is designed for a cluster. */
-  public void prefer(int members) {
-    usualCount = Math.max(usualCount, members);
+  public void raiseDefault(int members) {
+    defaultCount = Math.max(defaultCount, members);
   }
 
   public int count() {
-    return count == null ? usualCount : count;
+    return count == null ? defaultCount : count;
   }
 
   /** Rejects a workload that stops a member, unless a quorum would remain. */

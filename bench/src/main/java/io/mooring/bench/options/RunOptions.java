@@ -1,7 +1,7 @@
 package io.mooring.bench.options;
 
 import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.target.Machine;
+import io.mooring.bench.target.HostInfo;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -134,7 +134,7 @@ public final class RunOptions {
       return dataDirectory;
     }
     Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
-    return Machine.isInMemory(temporary) ? Path.of("").toAbsolutePath() : temporary;
+    return HostInfo.isRamDisk(temporary) ? Path.of("").toAbsolutePath() : temporary;
   }
 
   public @Nullable Path output() {

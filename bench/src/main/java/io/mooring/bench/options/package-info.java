@@ -1,7 +1,7 @@
 /**
  * The options shared by the workloads of {@code mooring bench}, as picocli mixins, and the code
  * that sets them from a command line. A workload's own options are fields of its class. Start with
- * {@link Arguments}.
+ * {@link RawOptions}.
  *
  * <p>Internal: not a supported API.
  */

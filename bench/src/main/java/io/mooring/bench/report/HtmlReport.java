@@ -19,8 +19,8 @@ public final class HtmlReport {
 
   private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
 
-  private static final List<String> USUAL_TARGETS = List.of("lmdb", "memory", "rocksdb", "etcd");
-  private static final int OTHER_COLOURS = 4;
+  private static final List<String> COMMON_TARGETS = List.of("lmdb", "memory", "rocksdb", "etcd");
+  private static final int OTHER_COLORS = 4;
 
   private final Report report;
   private final StringBuilder out = new StringBuilder(1 << 17);
@@ -75,7 +75,7 @@ public final class HtmlReport {
     for (int i = 0; i < report.growth().size(); i++) {
       growth(i);
     }
-    facts();
+    environment();
     out.append("</main>\n<script type=\"application/json\" id=\"data\">")
         .append(JsonReport.of(report).replace("<", "\\u003c"))
         .append("</script>\n<script>")
@@ -181,7 +181,7 @@ public final class HtmlReport {
       out.append(
           Text.format(
               "<div class=\"track %s\"><div class=\"fill\" style=\"width:%.2f%%\"></div>",
-              colour(target), metric.median(target) * scale));
+              color(target), metric.median(target) * scale));
       if (metric.values(target).size() > 1) {
         out.append(
             Text.format(
@@ -202,17 +202,17 @@ public final class HtmlReport {
   }
 
   /** Returns a target's CSS color class. The common targets have the same color in every report. */
-  private String colour(String target) {
-    int usual = USUAL_TARGETS.indexOf(target);
+  private String color(String target) {
+    int usual = COMMON_TARGETS.indexOf(target);
     if (usual >= 0) {
       return "c" + usual;
     }
     List<String> others =
         report.targets().stream()
-            .map(Report.TargetFacts::name)
-            .filter(name -> !USUAL_TARGETS.contains(name))
+            .map(Report.TargetInfo::name)
+            .filter(name -> !COMMON_TARGETS.contains(name))
             .toList();
-    return "c" + (USUAL_TARGETS.size() + Math.max(0, others.indexOf(target)) % OTHER_COLOURS);
+    return "c" + (COMMON_TARGETS.size() + Math.max(0, others.indexOf(target)) % OTHER_COLORS);
   }
 
   /**
@@ -233,7 +233,7 @@ public final class HtmlReport {
         out.append(
             Text.format(
                 "<td class=\"%s\" style=\"--share:%.1f%%\">%s</td>",
-                colour(target),
+                color(target),
                 100 * count / samples.median(target),
                 count == 0 ? "" : bucket.text(target)));
       }
@@ -256,7 +256,7 @@ public final class HtmlReport {
   private void chart(Collection<String> targets, String attributes) {
     out.append("<div class=\"legend\">");
     for (String target : targets) {
-      out.append("<span><i class=\"dot ").append(colour(target)).append("\"></i>");
+      out.append("<span><i class=\"dot ").append(color(target)).append("\"></i>");
       out.append(escape(target)).append("</span>");
     }
     out.append("</div><div class=\"chart\" ").append(attributes).append("></div>");
@@ -281,7 +281,7 @@ public final class HtmlReport {
     out.append("</table></div></details>\n");
   }
 
-  private void facts() {
+  private void environment() {
     out.append("<details><summary>Machine, versions and commands</summary><dl>\n");
     fact("Machine", report.machine().hardware());
     fact("System", report.machine().system());

@@ -40,7 +40,7 @@ public final class JsonReport {
         .encode();
   }
 
-  private static JsonObject target(Report.TargetFacts facts) {
+  private static JsonObject target(Report.TargetInfo facts) {
     return JsonObject.of(
         "name", facts.name(), "version", facts.version(), "command", facts.command());
   }
@@ -49,7 +49,7 @@ public final class JsonReport {
     if (verdict == null) {
       return null;
     }
-    Advice advice = verdict.advice();
+    Recommendation advice = verdict.advice();
     return new JsonObject()
         .put("target", advice.choice().name())
         .put("engine", advice.choice().engine())
@@ -57,28 +57,32 @@ public final class JsonReport {
         .put("reasons", advice.text())
         .put(
             "doubts",
-            verdict.doubts().against(verdict.answers()).stream().map(JsonReport::word).toList())
-        .put("answers", verdict.answers().stream().map(it -> answer(it, verdict.doubts())).toList())
-        .put("scores", scores(verdict.answers()))
+            verdict.doubts().affecting(verdict.results()).stream()
+                .map(JsonReport::lowerCaseName)
+                .toList())
+        .put(
+            "answers",
+            verdict.results().stream().map(it -> criterionResult(it, verdict.doubts())).toList())
+        .put("scores", scores(verdict.results()))
         .put("setting", advice.setting());
   }
 
-  private static JsonObject answer(Answer answer, Doubts doubts) {
+  private static JsonObject criterionResult(CriterionResult result, ReliabilityIssues doubts) {
     JsonObject leads = new JsonObject();
-    for (String other : answer.ranking().subList(1, answer.ranking().size())) {
-      Ratio lead = answer.leadOver(other);
+    for (String other : result.ranking().subList(1, result.ranking().size())) {
+      Ratio lead = result.leadOver(other);
       leads.put(
           other,
           JsonObject.of(
               "ratio", finite(lead.value()), "low", lead.low(), "high", finite(lead.high())));
     }
     return new JsonObject()
-        .put("need", word(answer.need()))
-        .put("load", answer.load())
-        .put("best", answer.best())
-        .put("behind", answer.behind())
-        .put("shown", answer.hasWinner())
-        .put("reliable", doubts.spare(answer))
+        .put("need", lowerCaseName(result.criterion()))
+        .put("load", result.workload())
+        .put("best", result.best())
+        .put("behind", result.behind())
+        .put("shown", result.hasWinner())
+        .put("reliable", doubts.isReliable(result))
         .put("leads", leads);
   }
 
@@ -89,19 +93,20 @@ public final class JsonReport {
   /**
    * Builds the {@code scores} field, which exists only in the JSON. The verdict does not use it.
    */
-  private static JsonObject scores(List<Answer> answers) {
+  private static JsonObject scores(List<CriterionResult> results) {
     JsonObject scores = new JsonObject();
-    answers.stream()
-        .collect(Collectors.groupingBy(Answer::need, TreeMap::new, Collectors.toList()))
-        .forEach((need, ofNeed) -> scores.put(word(need), percentOfBest(ofNeed)));
-    return scores.put("all together", percentOfBest(answers));
+    results.stream()
+        .collect(
+            Collectors.groupingBy(CriterionResult::criterion, TreeMap::new, Collectors.toList()))
+        .forEach((need, ofNeed) -> scores.put(lowerCaseName(need), percentOfBest(ofNeed)));
+    return scores.put("all together", percentOfBest(results));
   }
 
-  private static JsonObject percentOfBest(List<Answer> answers) {
+  private static JsonObject percentOfBest(List<CriterionResult> results) {
     Map<String, Double> lags = new TreeMap<>(); // mean log of the winner's lead over each engine
-    for (Answer answer : answers) {
-      for (String engine : answer.ranking()) {
-        lags.merge(engine, Math.log(answer.leadOver(engine).value()) / answers.size(), Double::sum);
+    for (CriterionResult result : results) {
+      for (String engine : result.ranking()) {
+        lags.merge(engine, Math.log(result.leadOver(engine).value()) / results.size(), Double::sum);
       }
     }
     double least = Collections.min(lags.values());
@@ -110,7 +115,7 @@ public final class JsonReport {
     return percent;
   }
 
-  private static String word(Enum<?> constant) {
+  private static String lowerCaseName(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT);
   }
 

@@ -1,6 +1,6 @@
 package io.mooring.bench.report;
 
-import io.mooring.bench.target.Machine;
+import io.mooring.bench.target.HostInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +54,7 @@ public final class MarkdownReport {
       }
     }
     paragraph("## Method");
-    Machine machine = report.machine();
+    HostInfo machine = report.machine();
     paragraph(
         "Measured on %s, %s, with data on %s. Finished at %s."
             .formatted(

@@ -18,8 +18,8 @@ public final class Metric {
   final boolean moreIsBetter;
   private final Map<String, List<Double>> rounds = new LinkedHashMap<>();
   private final Map<String, List<String>> notes = new LinkedHashMap<>();
-  @Nullable Need need;
-  double demand;
+  @Nullable Criterion criterion;
+  double requiredRate;
   boolean ranked = true;
   boolean attempted;
 
@@ -89,14 +89,14 @@ public final class Metric {
   }
 
   /** Makes this the metric by which the {@link Verdict} ranks the engines for a criterion. */
-  public Metric answering(Need answered) {
-    need = answered;
+  public Metric forCriterion(Criterion responded) {
+    criterion = responded;
     return this;
   }
 
   /** Sets the request rate of the user's clients; 0 if it is unknown. */
-  public Metric demanded(double perSecond) {
-    demand = perSecond;
+  public Metric withRequiredRate(double perSecond) {
+    requiredRate = perSecond;
     return this;
   }
 
@@ -115,10 +115,12 @@ public final class Metric {
   public Metric comparedWith(String baseline) {
     Metric copy = withTitle(title);
     copy.attempted = attempted;
-    if (!values(baseline).isEmpty() && figure(baseline) > 0) {
+    if (!values(baseline).isEmpty() && roundedMedian(baseline) > 0) {
       for (String target : targets()) {
         if (!target.equals(baseline)) {
-          copy.note(target, Text.format("%.2f× %s", figure(target) / figure(baseline), baseline));
+          copy.note(
+              target,
+              Text.format("%.2f× %s", roundedMedian(target) / roundedMedian(baseline), baseline));
         }
       }
     }
@@ -130,8 +132,8 @@ public final class Metric {
     Metric copy = new Metric(other, explanation, unit, moreIsBetter);
     rounds.forEach((target, values) -> copy.rounds.put(target, new ArrayList<>(values)));
     notes.forEach((target, texts) -> copy.notes.put(target, new ArrayList<>(texts)));
-    copy.need = need;
-    copy.demand = demand;
+    copy.criterion = criterion;
+    copy.requiredRate = requiredRate;
     copy.ranked = ranked;
     return copy;
   }
@@ -170,7 +172,7 @@ public final class Metric {
    * Returns the median, rounded as reports print it. All ratios are computed from these figures, so
    * that a reader can reproduce them. The target must have values.
    */
-  public double figure(String target) {
+  public double roundedMedian(String target) {
     return unit.round(median(target));
   }
 
@@ -180,8 +182,8 @@ public final class Metric {
    */
   public Metric addQuotients(double factor, Metric dividend, Metric divisor) {
     for (String target : divisor.targets()) {
-      if (!dividend.values(target).isEmpty() && divisor.figure(target) > 0) {
-        add(target, factor * dividend.figure(target) / divisor.figure(target));
+      if (!dividend.values(target).isEmpty() && divisor.roundedMedian(target) > 0) {
+        add(target, factor * dividend.roundedMedian(target) / divisor.roundedMedian(target));
       }
     }
     return this;

@@ -11,30 +11,30 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The 95% interval comes from Student's t on the logarithms of the per-round ratios, which
  * cancels out anything that slows the machine for a whole round. It is widened by the {@link
- * Need}'s margin, and always extends at least that margin to both sides of the value. Only two of
- * the four criteria are noisy, so all four intervals hold in nine runs out of ten.
+ * Criterion}'s margin, and always extends at least that margin to both sides of the value. Only two
+ * of the four criteria are noisy, so all four intervals hold in nine runs out of ten.
  */
 public record Ratio(double value, double low, double high) {
 
   /** The two-sided 95% critical values of Student's t, for two to six rounds. */
-  private static final double[] FEW_ROUNDS = {12.71, 4.30, 3.18, 2.78, 2.57};
+  private static final double[] T_QUANTILES = {12.71, 4.30, 3.18, 2.78, 2.57};
 
   /** Returns the factor by which one target is better than another. */
   static Ratio between(Metric metric, String one, String other) {
     String dividend = metric.moreIsBetter ? one : other;
     String divisor = metric.moreIsBetter ? other : one;
     return withInterval(
-        quotient(metric.figure(dividend), metric.figure(divisor)),
+        quotient(metric.roundedMedian(dividend), metric.roundedMedian(divisor)),
         metric.values(dividend),
         metric.values(divisor),
-        metric.need);
+        metric.criterion);
   }
 
   /**
    * Compares two series by their unrounded medians, for values that no report prints. Each series
    * must have at least one round.
    */
-  public static Ratio of(List<Double> dividends, List<Double> divisors, @Nullable Need need) {
+  public static Ratio of(List<Double> dividends, List<Double> divisors, @Nullable Criterion need) {
     double value = quotient(Metric.median(dividends), Metric.median(divisors));
     return withInterval(value, dividends, divisors, need);
   }
@@ -45,7 +45,7 @@ public record Ratio(double value, double low, double high) {
   }
 
   private static Ratio withInterval(
-      double value, List<Double> dividends, List<Double> divisors, @Nullable Need need) {
+      double value, List<Double> dividends, List<Double> divisors, @Nullable Criterion need) {
     int rounds = Math.min(dividends.size(), divisors.size());
     double[] logs =
         IntStream.range(0, rounds)
@@ -75,13 +75,13 @@ public record Ratio(double value, double low, double high) {
    * two decimals.
    */
   private static double quantile(int degrees) {
-    return degrees <= FEW_ROUNDS.length
-        ? FEW_ROUNDS[degrees - 1]
+    return degrees <= T_QUANTILES.length
+        ? T_QUANTILES[degrees - 1]
         : 1.96 + (2.372 + (2.823 + 2.556 / degrees) / degrees) / degrees;
   }
 
   /** Whether the lead is significant, meaning that the whole interval is above 1. */
-  public boolean isShown() {
+  public boolean isSignificant() {
     return low > 1;
   }
 
@@ -90,7 +90,8 @@ public record Ratio(double value, double low, double high) {
   }
 
   String interval() {
-    String above = isShown() && low < 1.005 ? ">" : ""; // a rounded 1.00 would look insignificant
+    String above =
+        isSignificant() && low < 1.005 ? ">" : ""; // a rounded 1.00 would look insignificant
     return low == 0 && Double.isInfinite(high)
         ? "unknown"
         : above + number(low) + " to " + number(high);

@@ -1,6 +1,6 @@
 package io.mooring.bench.report;
 
-import io.mooring.bench.target.Machine;
+import io.mooring.bench.target.HostInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,9 +30,9 @@ public record Report(
     boolean complete,
     String command,
     String commit,
-    Machine machine,
+    HostInfo machine,
     double ceilingPerSecond,
-    List<TargetFacts> targets,
+    List<TargetInfo> targets,
     List<Section> sections,
     List<Growth> growth,
     @Nullable Verdict verdict,
@@ -45,7 +45,7 @@ public record Report(
    * @param version the version that it reports, such as {@code Mooring 0.1.0} or {@code 3.7.1}
    * @param command the command that started it, or an external server's addresses
    */
-  public record TargetFacts(String name, String version, String command) {}
+  public record TargetInfo(String name, String version, String command) {}
 
   /** Whether any workload has results. */
   public boolean hasResults() {
@@ -117,7 +117,7 @@ public record Report(
   /** Returns the targets that have values in any of the metrics, always in the same order. */
   List<String> targetsIn(List<Metric> metrics) {
     return targets.stream()
-        .map(TargetFacts::name)
+        .map(TargetInfo::name)
         .filter(name -> metrics.stream().anyMatch(metric -> !metric.values(name).isEmpty()))
         .toList();
   }

@@ -72,10 +72,10 @@ public record Section(
    * Returns a copy that later rounds do not modify. It omits metrics without values, and adds a
    * warning that lists those that cannot be measured on this system.
    *
-   * @param conceal redacts from a warning anything that the report must not show
+   * @param redact redacts from a warning anything that the report must not show
    */
-  public Section snapshot(UnaryOperator<String> conceal) {
-    List<String> allWarnings = new ArrayList<>(warnings.stream().map(conceal).toList());
+  public Section snapshot(UnaryOperator<String> redact) {
+    List<String> allWarnings = new ArrayList<>(warnings.stream().map(redact).toList());
     List<String> titles =
         Stream.of(metrics, details, curves.timelines)
             .flatMap(List::stream)
@@ -117,10 +117,10 @@ public record Section(
   private static String compared(Metric lead, String best, String other) {
     Ratio ratio = Ratio.between(lead, best, other);
     String text =
-        lead.moreIsBetter && lead.figure(other) > 0
+        lead.moreIsBetter && lead.roundedMedian(other) > 0
             ? Text.format("%.1f× %s", ratio.value(), other)
             : other + " at " + lead.text(other);
     boolean unclear = lead.values(other).size() > 1 && ratio.low() <= 1 && ratio.high() >= 1;
-    return unclear ? text + " (" + Answer.NO_DIFFERENCE + ")" : text;
+    return unclear ? text + " (" + CriterionResult.NO_DIFFERENCE + ")" : text;
   }
 }

@@ -26,12 +26,13 @@ public final class TextReport {
     Verdict verdict = report.verdict();
     if (verdict != null) {
       table(verdict.table(), "-");
-      Advice advice = verdict.advice();
+      Recommendation advice = verdict.advice();
       paragraph(
           List.of(advice.text(), advice.steps(), "", advice.setting().indent(4).stripTrailing()));
     }
     for (Section section : report.sections()) {
-      List<Metric> decisive = section.metrics().stream().filter(it -> it.need != null).toList();
+      List<Metric> decisive =
+          section.metrics().stream().filter(it -> it.criterion != null).toList();
       if (verdict != null && !decisive.isEmpty()) {
         figures(Labels.of(section.name()), decisive);
         continue;

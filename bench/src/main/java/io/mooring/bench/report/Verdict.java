@@ -1,6 +1,6 @@
 package io.mooring.bench.report;
 
-import io.mooring.bench.report.Advice.Candidate;
+import io.mooring.bench.report.Recommendation.Candidate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The best engine for each criterion, the size and reliability of its lead, and the resulting
  * recommendation.
  */
-public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
+public record Verdict(
+    List<CriterionResult> results, ReliabilityIssues doubts, Recommendation advice) {
 
   static final String METHOD =
       "The lead is the ratio between the medians of the best engine and the runner-up, shown with"
@@ -27,37 +28,38 @@ public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
       List<Section> sections,
       List<Candidate> candidates,
       Set<String> lost,
-      Doubts doubts,
+      ReliabilityIssues doubts,
       long heapMib) {
     List<Candidate> left = candidates.stream().filter(it -> !lost.contains(it.name())).toList();
-    List<Answer> answers = Answer.all(sections, left.stream().map(Candidate::name).toList());
-    if (candidates.size() < 2 || left.isEmpty() || answers.isEmpty()) {
+    List<CriterionResult> results =
+        CriterionResult.all(sections, left.stream().map(Candidate::name).toList());
+    if (candidates.size() < 2 || left.isEmpty() || results.isEmpty()) {
       return null;
     }
     Candidate baseline =
         candidates.stream().filter(Candidate::isCurrent).findFirst().orElse(candidates.get(0));
-    List<Answer> reliable = answers.stream().filter(doubts::spare).toList();
-    Advice advice =
+    List<CriterionResult> reliable = results.stream().filter(doubts::isReliable).toList();
+    Recommendation advice =
         reliable.isEmpty()
-            ? Advice.none(baseline, doubts.against(answers))
-            : Advice.of(reliable, left, baseline, heapMib).excepting(answers, doubts);
-    return new Verdict(answers, doubts, advice);
+            ? Recommendation.none(baseline, doubts.affecting(results))
+            : Recommendation.of(reliable, left, baseline, heapMib).withCaveats(results, doubts);
+    return new Verdict(results, doubts, advice);
   }
 
   /** Whether this problem makes any result unreliable. */
-  public boolean isAffectedBy(Doubt doubt) {
-    return doubts.against(answers).contains(doubt);
+  public boolean isAffectedBy(ReliabilityIssue doubt) {
+    return doubts.affecting(results).contains(doubt);
   }
 
   /** Names the winners, or explains why there are none. */
   String headline() {
     List<String> winners =
-        answers.stream()
-            .filter(it -> it.hasWinner() && doubts.spare(it))
-            .map(it -> it.withLoad(it.need().title) + ": " + it.winner() + ".")
+        results.stream()
+            .filter(it -> it.hasWinner() && doubts.isReliable(it))
+            .map(it -> it.withWorkload(it.criterion().title) + ": " + it.winner() + ".")
             .toList();
-    if ((winners.isEmpty() && !doubts.against(answers).isEmpty())
-        || answers.get(0).ranking().size() == 1) {
+    if ((winners.isEmpty() && !doubts.affecting(results).isEmpty())
+        || results.get(0).ranking().size() == 1) {
       return advice.text();
     }
     return winners.isEmpty()
@@ -67,19 +69,20 @@ public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
 
   /** Returns the results as a table with a header row; empty if only one engine remains. */
   List<List<String>> table() {
-    if (answers.get(0).ranking().size() == 1) {
+    if (results.get(0).ranking().size() == 1) {
       return List.of();
     }
     List<List<String>> rows = new ArrayList<>();
     rows.add(List.of("Criterion", "Best", "Lead", "95% interval"));
-    for (Answer answer : answers) {
-      String next = answer.ranking().get(1);
-      Ratio lead = answer.leadOver(next);
+    for (CriterionResult result : results) {
+      String next = result.ranking().get(1);
+      Ratio lead = result.leadOver(next);
       rows.add(
           List.of(
-              answer.withLoad(answer.need().title) + (doubts.spare(answer) ? "" : " (unreliable)"),
-              lead.isShown() ? answer.winner() : Answer.NO_DIFFERENCE,
-              "%s, %s over %s".formatted(lead.text(), answer.best(), next),
+              result.withWorkload(result.criterion().title)
+                  + (doubts.isReliable(result) ? "" : " (unreliable)"),
+              lead.isSignificant() ? result.winner() : CriterionResult.NO_DIFFERENCE,
+              "%s, %s over %s".formatted(lead.text(), result.best(), next),
               lead.interval()));
     }
     return rows;

@@ -38,12 +38,12 @@ public final class LocalServers implements Target {
       Pattern.compile("(?i)cannot listen|address already in use");
 
   private final String name;
-  private final List<String> program;
+  private final List<String> baseCommand;
   private final Path directory;
   private final List<Member> members = new ArrayList<>();
   private final Map<Integer, Process> processes = new ConcurrentSkipListMap<>(); // by member index
   private final List<LocalServers> variants = new ArrayList<>();
-  private @Nullable Production production;
+  private @Nullable ProductionSettings production;
   private @Nullable DelayProxy proxy;
   private long peerDelayNs;
   private List<List<String>> flags = List.of();
@@ -56,19 +56,19 @@ public final class LocalServers implements Target {
    * Creates the servers without starting them.
    *
    * @param name the target's name in the report
-   * @param program the executable and its leading arguments
+   * @param baseCommand the executable and its leading arguments
    * @param directory a new directory for the data, which is created at startup and deleted on close
    */
-  public LocalServers(String name, List<String> program, Path directory) {
+  public LocalServers(String name, List<String> baseCommand, Path directory) {
     this.name = name;
-    this.program = program;
+    this.baseCommand = baseCommand;
     this.directory = directory;
   }
 
   /** Creates certificates and enables TLS for the members. Must be called before they start. */
-  public synchronized void secure(UnaryOperator<Path> issuer) throws IOException {
+  public synchronized void enableTls(UnaryOperator<Path> issuer) throws IOException {
     checkOpen();
-    production = new Production(issuer.apply(directory.resolve("certs")));
+    production = new ProductionSettings(issuer.apply(directory.resolve("certs")));
   }
 
   /**
@@ -79,8 +79,8 @@ public final class LocalServers implements Target {
     peerDelayNs = nanoseconds;
   }
 
-  /** Returns the security settings, or null unless {@link #secure} was called. */
-  public @Nullable Production production() {
+  /** Returns the security settings, or null unless {@link #enableTls} was called. */
+  public @Nullable ProductionSettings production() {
     return production;
   }
 
@@ -130,7 +130,7 @@ public final class LocalServers implements Target {
    * @param isEmpty whether the cluster has no data yet, and so can move to other ports
    */
   public synchronized boolean retryTakenPort(boolean isEmpty) throws IOException {
-    if (!PORT_TAKEN.matcher(String.valueOf(failure())).find() || ++portRetries > PORT_RETRIES) {
+    if (!PORT_TAKEN.matcher(String.valueOf(exitLog())).find() || ++portRetries > PORT_RETRIES) {
       return false;
     }
     if (isEmpty) {
@@ -163,7 +163,7 @@ public final class LocalServers implements Target {
   public synchronized LocalServers variant(String suffix) throws IOException {
     checkOpen();
     LocalServers variant =
-        new LocalServers(name + "-" + suffix, program, directory.resolve(suffix));
+        new LocalServers(name + "-" + suffix, baseCommand, directory.resolve(suffix));
     variant.delayPeers(peerDelayNs);
     variants.add(variant);
     return variant;
@@ -200,7 +200,7 @@ public final class LocalServers implements Target {
   private Member member(
       String member, int clientPort, int peerPort, int advertisedPort, String cluster) {
     Path data = directory.resolve(member);
-    List<String> command = new ArrayList<>(program);
+    List<String> command = new ArrayList<>(baseCommand);
     command.addAll(
         List.of(
             "--name",
@@ -296,9 +296,9 @@ public final class LocalServers implements Target {
 
   /**
    * Kills all members for a workload that doesn't need them. Their exit is not reported as a {@link
-   * #failure}.
+   * #exitLog}.
    */
-  public void dismiss() {
+  public void killAndForget() {
     killAll();
     processes.clear();
   }
@@ -325,7 +325,7 @@ public final class LocalServers implements Target {
   }
 
   /** Returns the last log lines of a member that has exited, or null if all are running. */
-  public @Nullable String failure() {
+  public @Nullable String exitLog() {
     for (Map.Entry<Integer, Process> started : processes.entrySet()) {
       if (!started.getValue().isAlive()) {
         try {
@@ -361,17 +361,17 @@ public final class LocalServers implements Target {
 
   /** Measures the data directory of one member. */
   public double diskBytes(int index) throws IOException {
-    return DiskUse.of(members.get(index).data, List.of()).totalBytes();
+    return DiskUsage.of(members.get(index).data, List.of()).totalBytes();
   }
 
   /**
    * Measures the members' files. {@code dataBytes} is the size of the keys and values on each
    * member.
    */
-  public DiskUse diskUse(long dataBytes) throws IOException {
-    DiskUse files = DiskUse.of(directory, members.stream().map(member -> member.data).toList());
+  public DiskUsage diskUse(long dataBytes) throws IOException {
+    DiskUsage files = DiskUsage.of(directory, members.stream().map(member -> member.data).toList());
     boolean isOnHeap =
-        Collections.indexOfSubList(program, List.of("--storage-engine", "memory")) >= 0;
+        Collections.indexOfSubList(baseCommand, List.of("--storage-engine", "memory")) >= 0;
     return isOnHeap ? files.withLogAsStore(members.size() * dataBytes) : files;
   }
 

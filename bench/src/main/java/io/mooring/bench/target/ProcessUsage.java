@@ -12,9 +12,9 @@ import java.util.Map;
  *
  * @param cpuMs user and kernel CPU time on all cores
  * @param residentKib the current RSS, which includes cached pages of mapped files
- * @param privateKib the anonymous RSS, which excludes mapped files
+ * @param anonymousKib the anonymous RSS, which excludes mapped files
  */
-public record ProcessUsage(double cpuMs, double residentKib, double privateKib) {
+public record ProcessUsage(double cpuMs, double residentKib, double anonymousKib) {
 
   private static final long TICKS_PER_SECOND = 100;
 
@@ -22,9 +22,9 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
   private static final String COMPILER = "CompilerThre";
 
   /** The initial value for sums of {@code /proc} figures: 0, or NaN without {@code /proc}. */
-  static final double NO_USE = ProcFs.AVAILABLE ? 0 : Double.NaN;
+  static final double ZERO_OR_NAN = ProcFs.AVAILABLE ? 0 : Double.NaN;
 
-  private static final ProcessUsage NONE = new ProcessUsage(NO_USE, NO_USE, NO_USE);
+  private static final ProcessUsage NONE = new ProcessUsage(ZERO_OR_NAN, ZERO_OR_NAN, ZERO_OR_NAN);
 
   /** Returns the total for these processes. One that has exited counts as zero. */
   public static ProcessUsage of(List<Long> pids) {
@@ -43,12 +43,12 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
 
   /** Counts the open files and sockets of a process. */
   public static double openFiles(long pid) {
-    return NO_USE + ProcFs.list(pid + "/fd").size();
+    return ZERO_OR_NAN + ProcFs.list(pid + "/fd").size();
   }
 
   /** Returns the total JIT compiler CPU time of those processes that are JVMs. */
   public static long compilerMs(List<Long> pids) {
-    return ThreadTimes.of(pids).sum(OfThread::compilerMs);
+    return ThreadTimes.of(pids).sum(ThreadUsage::compilerMs);
   }
 
   /**
@@ -57,16 +57,16 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
    *
    * @param name the Linux thread name, of at most 15 characters
    */
-  public record OfThread(long pid, String name, long compilerMs, long workMs, long wakeUps) {
-    OfThread minus(OfThread other) {
-      return new OfThread(
+  public record ThreadUsage(long pid, String name, long compilerMs, long workMs, long wakeUps) {
+    ThreadUsage minus(ThreadUsage other) {
+      return new ThreadUsage(
           pid, name, compilerMs - other.compilerMs, workMs - other.workMs, wakeUps - other.wakeUps);
     }
   }
 
   /** Returns the resource use of a process's threads, by thread ID. */
-  static Map<Long, OfThread> threads(long pid) {
-    Map<Long, OfThread> all = new HashMap<>();
+  static Map<Long, ThreadUsage> threads(long pid) {
+    Map<Long, ThreadUsage> all = new HashMap<>();
     for (String id : ProcFs.list(pid + "/task")) {
       String thread = pid + "/task/" + id;
       try {
@@ -76,7 +76,7 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
         long ms = cpuMs(stat);
         long compilerMs = name.endsWith(COMPILER) ? ms : 0;
         long wakeUps = number(status, "voluntary_ctxt_switches:");
-        all.put(Long.valueOf(id), new OfThread(pid, name, compilerMs, ms - compilerMs, wakeUps));
+        all.put(Long.valueOf(id), new ThreadUsage(pid, name, compilerMs, ms - compilerMs, wakeUps));
       } catch (IOException ended) {
         // The thread has exited, so it counts as zero.
       }
@@ -105,6 +105,6 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
 
   private ProcessUsage plus(ProcessUsage other) {
     return new ProcessUsage(
-        cpuMs + other.cpuMs, residentKib + other.residentKib, privateKib + other.privateKib);
+        cpuMs + other.cpuMs, residentKib + other.residentKib, anonymousKib + other.anonymousKib);
   }
 }

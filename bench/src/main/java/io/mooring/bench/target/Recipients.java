@@ -2,8 +2,8 @@ package io.mooring.bench.target;
 
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ public enum Recipients {
    * Returns the addresses of the members that this choice currently selects. An election can change
    * them.
    */
-  public List<Endpoint> among(List<Endpoint> members, Connector connector) throws IOException {
+  public List<Endpoint> among(List<Endpoint> members, GrpcConnector connector) throws IOException {
     if (this == ALL) {
       return members;
     }
@@ -47,7 +47,7 @@ public enum Recipients {
    *
    * @throws IOException if none of these members is the leader
    */
-  public static int leader(List<Endpoint> members, Connector connector) throws IOException {
+  public static int leader(List<Endpoint> members, GrpcConnector connector) throws IOException {
     long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(ELECTION_SECONDS);
     do {
       for (int i = 0; i < members.size(); i++) {
@@ -61,7 +61,7 @@ public enum Recipients {
     throw new IOException("none of " + members + " is the leader; list all members in --endpoints");
   }
 
-  public static StatusResponse status(Endpoint member, Connector connector) throws IOException {
+  public static StatusResponse status(Endpoint member, GrpcConnector connector) throws IOException {
     return connector.call(
         member,
         "/etcdserverpb.Maintenance/Status",

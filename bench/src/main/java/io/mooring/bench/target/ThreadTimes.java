@@ -1,6 +1,6 @@
 package io.mooring.bench.target;
 
-import io.mooring.bench.target.ProcessUsage.OfThread;
+import io.mooring.bench.target.ProcessUsage.ThreadUsage;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.function.ToLongFunction;
  *
  * @param threads keyed by thread ID, which is unique on the machine
  */
-public record ThreadTimes(Map<Long, OfThread> threads) {
+public record ThreadTimes(Map<Long, ThreadUsage> threads) {
 
   /** Name prefixes of the thread pools that grow with the number of cores. */
   private static final List<String> POOLS =
@@ -21,7 +21,7 @@ public record ThreadTimes(Map<Long, OfThread> threads) {
 
   /** Reads each thread's cumulative use since it started. */
   public static ThreadTimes of(List<Long> pids) {
-    Map<Long, OfThread> threads = new HashMap<>();
+    Map<Long, ThreadUsage> threads = new HashMap<>();
     pids.forEach(pid -> threads.putAll(ProcessUsage.threads(pid)));
     return new ThreadTimes(threads);
   }
@@ -30,13 +30,13 @@ public record ThreadTimes(Map<Long, OfThread> threads) {
    * Returns the use since an earlier reading, even if threads have started or exited in between.
    */
   public ThreadTimes since(ThreadTimes earlier) {
-    Map<Long, OfThread> used = new HashMap<>(threads);
+    Map<Long, ThreadUsage> used = new HashMap<>(threads);
     earlier.threads.forEach(
         (id, before) -> used.computeIfPresent(id, (any, now) -> now.minus(before)));
     return new ThreadTimes(used);
   }
 
-  public long sum(ToLongFunction<OfThread> counter) {
+  public long sum(ToLongFunction<ThreadUsage> counter) {
     return threads.values().stream().mapToLong(counter).sum();
   }
 
@@ -44,15 +44,15 @@ public record ThreadTimes(Map<Long, OfThread> threads) {
    * Returns the thread that would be the first to saturate a core on a large machine. JIT compilers
    * and pools that grow with the number of cores are excluded.
    */
-  public Optional<OfThread> busiest() {
+  public Optional<ThreadUsage> busiest() {
     return threads.values().stream()
         .filter(
             thread -> thread.workMs() > 0 && POOLS.stream().noneMatch(thread.name()::startsWith))
-        .max(Comparator.comparingLong(OfThread::workMs));
+        .max(Comparator.comparingLong(ThreadUsage::workMs));
   }
 
   /** Returns a thread's share of its process's CPU time, excluding JIT compilation, from 0 to 1. */
-  public double share(OfThread thread) {
+  public double share(ThreadUsage thread) {
     return (double) thread.workMs() / sum(it -> it.pid() == thread.pid() ? it.workMs() : 0);
   }
 }

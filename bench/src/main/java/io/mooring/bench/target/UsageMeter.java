@@ -1,6 +1,6 @@
 package io.mooring.bench.target;
 
-import io.mooring.bench.target.ProcessUsage.OfThread;
+import io.mooring.bench.target.ProcessUsage.ThreadUsage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,10 +22,10 @@ public final class UsageMeter {
    * @param cpuMs the CPU time of each process
    * @param compilerMs the part of the total CPU time that JIT compilers used
    * @param wakeUps the number of voluntary context switches
-   * @param privateKib the anonymous RSS at the second reading
+   * @param anonymousKib the anonymous RSS at the second reading
    */
   public record Reading(
-      double seconds, List<Double> cpuMs, double compilerMs, double wakeUps, double privateKib) {
+      double seconds, List<Double> cpuMs, double compilerMs, double wakeUps, double anonymousKib) {
 
     public double totalCpuMs() {
       return cpuMs.stream().mapToDouble(ms -> ms).sum();
@@ -42,17 +42,19 @@ public final class UsageMeter {
     Map<Long, Double> cpuNowMs = new HashMap<>();
     ThreadTimes threadsNow = ThreadTimes.of(pids);
     List<Double> usedMs = new ArrayList<>();
-    double privateKib = ProcessUsage.NO_USE;
+    double anonymousKib = ProcessUsage.ZERO_OR_NAN;
     for (long pid : pids) {
       ProcessUsage usage = ProcessUsage.of(List.of(pid));
       cpuNowMs.put(pid, usage.cpuMs());
       usedMs.add(Math.max(0, usage.cpuMs() - cpuMs.getOrDefault(pid, 0.0)));
-      privateKib += usage.privateKib();
+      anonymousKib += usage.anonymousKib();
     }
-    double compilerMs = ProcessUsage.NO_USE + threadsNow.since(threads).sum(OfThread::compilerMs);
-    double wakeUps = ProcessUsage.NO_USE + threadsNow.since(threads).sum(OfThread::wakeUps);
+    double compilerMs =
+        ProcessUsage.ZERO_OR_NAN + threadsNow.since(threads).sum(ThreadUsage::compilerMs);
+    double wakeUps = ProcessUsage.ZERO_OR_NAN + threadsNow.since(threads).sum(ThreadUsage::wakeUps);
     long nowNs = System.nanoTime();
-    Reading reading = new Reading((nowNs - readNs) / 1e9, usedMs, compilerMs, wakeUps, privateKib);
+    Reading reading =
+        new Reading((nowNs - readNs) / 1e9, usedMs, compilerMs, wakeUps, anonymousKib);
     cpuMs = cpuNowMs;
     threads = threadsNow;
     readNs = nowNs;

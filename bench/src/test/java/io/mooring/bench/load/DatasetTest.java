@@ -64,7 +64,7 @@ class DatasetTest {
 
   @Test
   void aRecordIsTheNumberOfItsKeyAndAnInstance() {
-    Dataset data = new GeneratedData(100, Values.RECORDS.usualBytes(), Values.RECORDS);
+    Dataset data = new GeneratedData(100, Values.RECORDS.defaultBytes(), Values.RECORDS);
     for (int i = 0; i < data.count(); i++) {
       ByteBuf out = Unpooled.buffer();
       data.writeValue(out, i, random.nextLong());
@@ -78,20 +78,20 @@ class DatasetTest {
   void aReplyIsComparedWithTheBackup() throws IOException {
     Dataset data = backup("a", "one", "b", "");
     byte[] reply = "bench/b/aone".getBytes(US_ASCII);
-    assertThat(data.isRight(0, reply, 0, 9, 9, 3)).isTrue();
-    assertThat(data.isRight(0, reply, 0, 9, 8, 3)).as("another value").isFalse();
-    assertThat(data.isRight(1, reply, 0, 9, 0, 0)).as("another key").isFalse();
-    assertThat(data.isRight(2, reply, 0, 10, 9, 3)).as("a key too many").isFalse();
+    assertThat(data.isCorrect(0, reply, 0, 9, 9, 3)).isTrue();
+    assertThat(data.isCorrect(0, reply, 0, 9, 8, 3)).as("another value").isFalse();
+    assertThat(data.isCorrect(1, reply, 0, 9, 0, 0)).as("another key").isFalse();
+    assertThat(data.isCorrect(2, reply, 0, 10, 9, 3)).as("a key too many").isFalse();
   }
 
   @Test
   void messagesOfServersDoNotQuoteTheBackup() throws IOException {
     Dataset data = backup("secret", "value");
-    assertThat(data.conceal("no leader")).isEqualTo("no leader");
-    assertThat(data.conceal("refused bench/b/secret"))
+    assertThat(data.redact("no leader")).isEqualTo("no leader");
+    assertThat(data.redact("refused bench/b/secret"))
         .startsWith("refused")
         .doesNotContain("secret");
-    assertThat(data.conceal("has ended:\nc2VjcmV0")).startsWith("has ended").doesNotContain("c2Vj");
+    assertThat(data.redact("has ended:\nc2VjcmV0")).startsWith("has ended").doesNotContain("c2Vj");
   }
 
   @Test

@@ -37,10 +37,10 @@ class ReadsTest {
   }
 
   /** Reads a reply that has other bytes before and behind it. */
-  private static Exchange read(byte[] reply, boolean direct) {
+  private static OperationState read(byte[] reply, boolean direct) {
     ByteBuf all = direct ? Unpooled.directBuffer() : Unpooled.buffer();
     all.writeLong(-1).writeBytes(reply).writeLong(-1);
-    Exchange exchange = new Exchange(0);
+    OperationState exchange = new OperationState(0);
     new Reads.Range(SPACE, 2, false).read(all.slice(3, 5 + reply.length).skipBytes(5), exchange);
     all.release();
     return exchange;
@@ -49,17 +49,17 @@ class ReadsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aRightReplyIsCounted(boolean direct) {
-    Exchange exchange = read(reply(2), direct);
-    assertThat(exchange.wrong).isNull();
+    OperationState exchange = read(reply(2), direct);
+    assertThat(exchange.error).isNull();
     assertThat(exchange.found).isEqualTo(2);
-    assertThat(exchange.memory).isEqualTo(300);
+    assertThat(exchange.carried).isEqualTo(300);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void wrongRepliesAreNoted(boolean direct) {
-    assertThat(read(reply(3), direct).wrong).isEqualTo("a key has another key's value");
-    assertThat(read(Arrays.copyOf(reply(2), 30), direct).wrong)
+    assertThat(read(reply(3), direct).error).isEqualTo("a key has another key's value");
+    assertThat(read(Arrays.copyOf(reply(2), 30), direct).error)
         .isEqualTo("cannot decode a response");
   }
 }

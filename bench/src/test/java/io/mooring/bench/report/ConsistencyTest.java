@@ -3,8 +3,8 @@ package io.mooring.bench.report;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.mooring.bench.report.Advice.Candidate;
-import io.mooring.bench.target.Machine;
+import io.mooring.bench.report.Recommendation.Candidate;
+import io.mooring.bench.target.HostInfo;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -35,10 +35,10 @@ class ConsistencyTest {
   private static Section randomSection(Random random) {
     List<Metric> metrics =
         List.of(
-            Metric.rate("Throughput", "").answering(Need.SPEED),
-            Metric.time("Latency", "").answering(Need.LATENCY),
-            Metric.bytes("RAM", "").answering(Need.MEMORY),
-            Metric.bytes("Files", "").answering(Need.DISK));
+            Metric.rate("Throughput", "").forCriterion(Criterion.SPEED),
+            Metric.time("Latency", "").forCriterion(Criterion.LATENCY),
+            Metric.bytes("RAM", "").forCriterion(Criterion.MEMORY),
+            Metric.bytes("Files", "").forCriterion(Criterion.DISK));
     int rounds = 1 + random.nextInt(8);
     for (Metric metric : metrics) {
       double level = random.nextDouble(6, 21);
@@ -67,12 +67,13 @@ class ConsistencyTest {
                     true,
                     "",
                     "",
-                    new Machine(2, "", 1, "", ""),
+                    new HostInfo(2, "", 1, "", ""),
                     1,
-                    TARGETS.stream().map(it -> new Report.TargetFacts(it, "", "")).toList(),
+                    TARGETS.stream().map(it -> new Report.TargetInfo(it, "", "")).toList(),
                     sections,
                     List.of(),
-                    Verdict.of(sections, engines, Set.of(), new Doubts(Set.of(), Set.of()), 0),
+                    Verdict.of(
+                        sections, engines, Set.of(), new ReliabilityIssues(Set.of(), Set.of()), 0),
                     List.of()));
   }
 
@@ -137,7 +138,7 @@ class ConsistencyTest {
           .allSatisfy(it -> assertRounds(it.group(1), lead(rate, best, it.group(2))));
       String advice = Objects.requireNonNull(report.verdict()).advice().text();
       for (Metric metric : metrics(report)) {
-        String wish = Objects.requireNonNull(metric.need).wish;
+        String wish = Objects.requireNonNull(metric.criterion).benefit;
         for (MatchResult reason : find(wish + " \\((\\w+), ([0-9.]+)×", advice)) {
           assertRounds(reason.group(2), lead(metric, reason.group(1), "lmdb"));
         }
@@ -153,11 +154,11 @@ class ConsistencyTest {
     for (Report report : reports().toList()) {
       Verdict verdict = Objects.requireNonNull(report.verdict());
       List<String> winners = new ArrayList<>();
-      for (Answer answer : verdict.answers()) {
+      for (CriterionResult answer : verdict.results()) {
         if (answer.hasWinner()) {
           boolean beaten = lead(answer.metric(), "etcd", answer.best()) > 1;
           winners.add(
-              answer.need().title + ": " + answer.best() + (beaten ? " (behind etcd)." : "."));
+              answer.criterion().title + ": " + answer.best() + (beaten ? " (behind etcd)." : "."));
         }
       }
       assertThat(winners).allMatch(verdict.headline()::contains);

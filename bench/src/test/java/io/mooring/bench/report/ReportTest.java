@@ -2,8 +2,8 @@ package io.mooring.bench.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.bench.report.Advice.Candidate;
-import io.mooring.bench.target.Machine;
+import io.mooring.bench.report.Recommendation.Candidate;
+import io.mooring.bench.target.HostInfo;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.util.List;
@@ -19,7 +19,7 @@ class ReportTest {
 
   private static final Metric RATE =
       new Metric("Throughput", "", Unit.PER_SECOND, true)
-          .answering(Need.SPEED)
+          .forCriterion(Criterion.SPEED)
           .add("lmdb", 61_180)
           .add("lmdb", 60_000)
           .add("lmdb", 64_000)
@@ -55,11 +55,11 @@ class ReportTest {
         true,
         "./mooring bench put",
         "0a1b2c3d",
-        new Machine(2, "Some CPU", 24_000, "Linux 6", "ext4"),
+        new HostInfo(2, "Some CPU", 24_000, "Linux 6", "ext4"),
         200_000,
         List.of(
-            new Report.TargetFacts("lmdb", "Mooring 1", "java -jar mooring.jar"),
-            new Report.TargetFacts("rocksdb", "Mooring 1", "java -jar mooring.jar")),
+            new Report.TargetInfo("lmdb", "Mooring 1", "java -jar mooring.jar"),
+            new Report.TargetInfo("rocksdb", "Mooring 1", "java -jar mooring.jar")),
         List.of(section(RATE, MEMORY)),
         List.of(),
         verdict,
@@ -131,13 +131,14 @@ class ReportTest {
     assertThat(HtmlReport.of(report())).contains("--share:90.0%\">180<");
   }
 
-  private static Report withVerdict(String current, Set<Doubt> doubts) {
+  private static Report withVerdict(String current, Set<ReliabilityIssue> doubts) {
     List<Candidate> engines =
         Stream.of("lmdb", "rocksdb")
             .map(name -> new Candidate(name, name, Map.of(), name.equals(current)))
             .toList();
     return report(
-        Verdict.of(List.of(section(RATE)), engines, Set.of(), new Doubts(doubts, Set.of()), 0));
+        Verdict.of(
+            List.of(section(RATE)), engines, Set.of(), new ReliabilityIssues(doubts, Set.of()), 0));
   }
 
   private static List<String> forms(Report report) throws IOException {
@@ -165,7 +166,7 @@ class ReportTest {
 
   @Test
   void aBadRunHasTheSettingOfTheBaselineAndNoAdvice() throws IOException {
-    Report report = withVerdict("rocksdb", Set.of(Doubt.BUSY_MACHINE));
+    Report report = withVerdict("rocksdb", Set.of(ReliabilityIssue.BUSY_MACHINE));
     assertThat(HtmlReport.of(report)).contains("<h1>No recommendation from this run");
     assertThat(forms(report))
         .allSatisfy(
@@ -229,7 +230,7 @@ class ReportTest {
   void whatCannotBeMeasuredIsNamedAndDecidesNothing() {
     Metric unknown =
         new Metric("Memory", "", Unit.BYTES, false)
-            .answering(Need.MEMORY)
+            .forCriterion(Criterion.MEMORY)
             .add("lmdb", Double.NaN)
             .add("rocksdb", Double.NaN);
 

@@ -3,7 +3,7 @@ package io.mooring.bench.report;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.mooring.bench.report.Advice.Candidate;
+import io.mooring.bench.report.Recommendation.Candidate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,18 +27,18 @@ class VerdictTest {
           new Candidate(ZSTD, "rocksdb", Map.of("compression", "zstd"), false));
 
   /** Gives each of the engines its value in all rounds. */
-  private static Metric steady(Metric metric, Need need, double unit, double... values) {
+  private static Metric steady(Metric metric, Criterion need, double unit, double... values) {
     for (int i = 0; i < ROUNDS * values.length; i++) {
       metric.add(ENGINES.get(i % values.length).name(), unit * values[i % values.length]);
     }
-    return metric.answering(need);
+    return metric.forCriterion(need);
   }
 
   private static Metric speed(double... perSecond) {
-    return steady(Metric.rate("Throughput", ""), Need.SPEED, 1, perSecond);
+    return steady(Metric.rate("Throughput", ""), Criterion.SPEED, 1, perSecond);
   }
 
-  private static Metric size(Need need, double... mib) {
+  private static Metric size(Criterion need, double... mib) {
     return steady(Metric.bytes("Size", ""), need, MIB, mib);
   }
 
@@ -48,14 +48,15 @@ class VerdictTest {
 
   private static Section usual(double demand) {
     return put(
-        speed(40_000, 60_000, 30_000).demanded(demand),
-        size(Need.MEMORY, 430, 730, 460),
-        size(Need.DISK, 510, 750, 170));
+        speed(40_000, 60_000, 30_000).withRequiredRate(demand),
+        size(Criterion.MEMORY, 430, 730, 460),
+        size(Criterion.DISK, 510, 750, 170));
   }
 
-  private static Verdict verdict(Set<String> lost, Set<Doubt> doubts, Section... sections) {
+  private static Verdict verdict(
+      Set<String> lost, Set<ReliabilityIssue> doubts, Section... sections) {
     return Objects.requireNonNull(
-        Verdict.of(List.of(sections), ENGINES, lost, new Doubts(doubts, Set.of()), 640));
+        Verdict.of(List.of(sections), ENGINES, lost, new ReliabilityIssues(doubts, Set.of()), 640));
   }
 
   private static Verdict verdict(Section... sections) {
@@ -92,7 +93,7 @@ class VerdictTest {
   })
   void namesTheCheapestEngineThatCarriesTwiceTheRate(
       int rate, String engine, boolean decided, boolean isSwitch) {
-    Advice advice = verdict(usual(rate)).advice();
+    Recommendation advice = verdict(usual(rate)).advice();
     assertThat(advice.choice().name()).isEqualTo(engine);
     assertThat(advice.decided()).isEqualTo(decided);
     assertThat(advice.steps().startsWith("To switch")).isEqualTo(isSwitch);
@@ -107,7 +108,8 @@ class VerdictTest {
 
   @Test
   void theDiskOfASmallStoreIsNoReasonToSwitch() {
-    Verdict verdict = verdict(put(speed(90, 90, 90).demanded(1), size(Need.DISK, 40, 60, 10)));
+    Verdict verdict =
+        verdict(put(speed(90, 90, 90).withRequiredRate(1), size(Criterion.DISK, 40, 60, 10)));
     assertThat(verdict.headline()).startsWith("Least disk: rocksdb");
     assertThat(verdict.advice().text()).startsWith("Keep lmdb");
   }
@@ -117,22 +119,23 @@ class VerdictTest {
     Set<String> lost = Set.of("lmdb", "memory");
     assertThat(verdict(lost, Set.of(), usual(0)).headline())
         .isEqualTo("Switch to " + ZSTD + ": it is the only one shown to hold this store.");
-    Advice none = verdict(lost, Set.of(Doubt.LOST_CANDIDATE), usual(5_000)).advice();
+    Recommendation none =
+        verdict(lost, Set.of(ReliabilityIssue.LOST_CANDIDATE), usual(5_000)).advice();
     assertThat(none.text())
         .isEqualTo("No recommendation from this run: an engine could not be measured.");
     assertThat(none.setting()).isEqualTo("storage-engine: lmdb\n");
     assertThat(none.decided()).isFalse();
   }
 
-  private static Verdict withDoubt(Doubt doubt, String rising) {
-    Doubts doubts = new Doubts(Set.of(doubt), Set.of(rising));
+  private static Verdict withDoubt(ReliabilityIssue doubt, String rising) {
+    ReliabilityIssues doubts = new ReliabilityIssues(Set.of(doubt), Set.of(rising));
     return Objects.requireNonNull(
         Verdict.of(List.of(usual(5_000)), ENGINES, Set.of(), doubts, 640));
   }
 
   @Test
   void aLeaderThatStillRisesStillLeads() {
-    Verdict verdict = withDoubt(Doubt.WARMING_UP, "memory");
+    Verdict verdict = withDoubt(ReliabilityIssue.WARMING_UP, "memory");
     assertThat(verdict.headline()).startsWith("Highest throughput: memory.");
     assertThat(verdict.advice()).isEqualTo(verdict(usual(5_000)).advice());
   }
@@ -140,14 +143,15 @@ class VerdictTest {
   @ParameterizedTest
   @CsvSource({"17000, true", "30000, false"})
   void aRisingEngineVoidsOnlyALeadWithinItsReach(int perSecond, boolean stands) {
-    Doubts doubts = new Doubts(Set.of(Doubt.WARMING_UP), Set.of(ZSTD));
-    Answer fastest = verdict(put(speed(40_000, 60_000, perSecond))).answers().get(0);
-    assertThat(doubts.spare(fastest)).isEqualTo(stands);
+    ReliabilityIssues doubts =
+        new ReliabilityIssues(Set.of(ReliabilityIssue.WARMING_UP), Set.of(ZSTD));
+    CriterionResult fastest = verdict(put(speed(40_000, 60_000, perSecond))).results().get(0);
+    assertThat(doubts.isReliable(fastest)).isEqualTo(stands);
   }
 
   @ParameterizedTest
   @CsvSource({"WARMING_UP", "ONE_ROUND", "BUSY_MACHINE"})
-  void aDoubtAboutSpeedLeavesTheSizes(Doubt doubt) {
+  void aDoubtAboutSpeedLeavesTheSizes(ReliabilityIssue doubt) {
     Verdict verdict = withDoubt(doubt, "lmdb");
     assertThat(verdict.headline()).isEqualTo("Least disk: " + ZSTD + ".");
     assertThat(verdict.table())
@@ -161,7 +165,7 @@ class VerdictTest {
 
   @Test
   void eachLoadHasItsOwnFastestEngine() {
-    Section get = Section.of("get", "", List.of(speed(90, 50, 50), size(Need.DISK, 1, 1, 1)));
+    Section get = Section.of("get", "", List.of(speed(90, 50, 50), size(Criterion.DISK, 1, 1, 1)));
     assertThat(verdict(usual(0), get).headline())
         .isEqualTo("Highest throughput under put: memory. Highest throughput under get: lmdb.");
   }
@@ -172,13 +176,17 @@ class VerdictTest {
         .isEqualTo("Highest throughput: memory (behind etcd).");
     assertThat(
             Verdict.of(
-                List.of(put(speed(1, 2))), ENGINES, Set.of(), new Doubts(Set.of(), Set.of()), 0))
+                List.of(put(speed(1, 2))),
+                ENGINES,
+                Set.of(),
+                new ReliabilityIssues(Set.of(), Set.of()),
+                0))
         .isNull();
   }
 
   @Test
   void aSizeNamesItsLoadIfOthersReportItToo() {
-    Section get = Section.of("get", "", List.of(size(Need.DISK, 100, 900, 900)));
+    Section get = Section.of("get", "", List.of(size(Criterion.DISK, 100, 900, 900)));
     assertThat(verdict(usual(0), get).headline()).endsWith("Least disk under get: lmdb.");
   }
 
@@ -197,8 +205,8 @@ class VerdictTest {
 
   @Test
   void oneRoundShowsNoDifferenceInSpeed() {
-    Ratio ratio = Ratio.of(List.of(900.0), List.of(100.0), Need.SPEED);
-    assertThat(ratio.isShown()).isFalse();
+    Ratio ratio = Ratio.of(List.of(900.0), List.of(100.0), Criterion.SPEED);
+    assertThat(ratio.isSignificant()).isFalse();
     assertThat(ratio.interval()).isEqualTo("unknown");
   }
 
@@ -216,30 +224,30 @@ class VerdictTest {
    * Simulates a run of two copies of an engine. The deviations are those of logarithms. The machine
    * deviates by 0.15 from round to round, and a turn by 0.13, as on two noisy cores.
    */
-  private static List<Answer> twins(Random random, double speedOfSecond) {
+  private static List<CriterionResult> twins(Random random, double speedOfSecond) {
     List<Metric> metrics = new ArrayList<>();
-    for (Need need : Need.values()) {
+    for (Criterion need : Criterion.values()) {
       double ofProcess = List.of(0.02, 0.08, 0.04, 0.04).get(need.ordinal());
       double ofTurn = List.of(0.13, 0.6, 0.01, 0.0).get(need.ordinal());
       double first = ofProcess * random.nextGaussian();
       double second = ofProcess * random.nextGaussian();
-      second += need == Need.SPEED ? Math.log(speedOfSecond) : 0;
-      Metric metric = new Metric("", "", Unit.COUNT, need == Need.SPEED).answering(need);
-      for (int round = 0; round < (need == Need.DISK ? 1 : ROUNDS); round++) {
+      second += need == Criterion.SPEED ? Math.log(speedOfSecond) : 0;
+      Metric metric = new Metric("", "", Unit.COUNT, need == Criterion.SPEED).forCriterion(need);
+      for (int round = 0; round < (need == Criterion.DISK ? 1 : ROUNDS); round++) {
         double machine = 10 + 0.15 * random.nextGaussian();
         metric.add("a", Math.exp(machine + first + ofTurn * random.nextGaussian()));
         metric.add("b", Math.exp(machine + second + ofTurn * random.nextGaussian()));
       }
       metrics.add(metric);
     }
-    return Answer.all(List.of(Section.of("put", "", metrics)), List.of("a", "b"));
+    return CriterionResult.all(List.of(Section.of("put", "", metrics)), List.of("a", "b"));
   }
 
   @Test
   void anEngineAgainstItselfHasNoWinnerInNineRunsOfTen() {
     Random random = new Random(1);
     assertThat(IntStream.range(0, 1_000).mapToObj(run -> twins(random, 1)))
-        .filteredOn(answers -> answers.stream().anyMatch(Answer::hasWinner))
+        .filteredOn(answers -> answers.stream().anyMatch(CriterionResult::hasWinner))
         .hasSizeLessThanOrEqualTo(100);
   }
 

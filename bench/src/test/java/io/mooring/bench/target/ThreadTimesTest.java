@@ -2,14 +2,14 @@ package io.mooring.bench.target;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.bench.target.ProcessUsage.OfThread;
+import io.mooring.bench.target.ProcessUsage.ThreadUsage;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ThreadTimesTest {
 
-  private static OfThread worker(long pid, String name, long ms) {
-    return new OfThread(pid, name, 0, ms, 0);
+  private static ThreadUsage worker(long pid, String name, long ms) {
+    return new ThreadUsage(pid, name, 0, ms, 0);
   }
 
   @Test
@@ -22,7 +22,7 @@ class ThreadTimesTest {
                 10L, worker(1, "raft", 9_100),
                 11L, worker(1, "apply", 450),
                 12L, worker(1, "new", 300),
-                13L, new OfThread(1, "C2 CompilerThre", 5_000, 0, 0),
+                13L, new ThreadUsage(1, "C2 CompilerThre", 5_000, 0, 0),
                 20L, worker(2, "log", 200)));
 
     ThreadTimes used = after.since(before);

@@ -30,13 +30,13 @@ public final class AlarmCommand {
         invocation.err().println("mooring: no active alarms");
         return 0;
       }
-      Roster roster = Roster.readLocal(cluster);
+      MemberList roster = MemberList.readLocal(cluster);
       for (Alarm alarm : alarms) {
         String id = Long.toHexString(alarm.memberId());
         String member =
             roster.members().stream()
                 .filter(it -> it.getID() == alarm.memberId())
-                .map(Roster::label)
+                .map(MemberList::label)
                 .findAny()
                 .orElse(id);
         String type = alarm.type() == Alarm.Type.NO_SPACE ? "NOSPACE" : alarm.type().name();

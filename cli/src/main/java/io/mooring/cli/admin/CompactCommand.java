@@ -6,7 +6,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.cli.command.AdminCommand;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.Values;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.client.Get;
 import io.mooring.client.MooringException;
 import io.mooring.client.internal.Call;
@@ -46,7 +46,7 @@ public final class CompactCommand extends AdminCommand {
     long revision =
         word.equals("current")
             ? cluster.client().blocking().execute(Get.key("\0").countOnly()).revision()
-            : Values.number("REVISION", word, 1, Long.MAX_VALUE);
+            : OptionValues.number("REVISION", word, 1, Long.MAX_VALUE);
     CompactionRequest request =
         CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build();
     try {
@@ -62,13 +62,13 @@ public final class CompactCommand extends AdminCommand {
   }
 
   @Override
-  protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
-    return switch (refusal) {
+  protected @Nullable String explain(EtcdError rejection, RemoteCluster cluster) {
+    return switch (rejection) {
       case COMPACTED -> "revision " + word + " has already been compacted";
       case FUTURE_REVISION ->
           "revision %s is in the future; the current revision is %s"
               .formatted(word, cluster.await(cluster.client().cluster().status()).revision());
-      default -> super.explain(refusal, cluster);
+      default -> super.explain(rejection, cluster);
     };
   }
 }

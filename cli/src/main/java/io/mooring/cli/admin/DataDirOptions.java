@@ -1,7 +1,7 @@
 package io.mooring.cli.admin;
 
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.process.Program;
+import io.mooring.cli.process.ProgramInfo;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
 import java.util.HashMap;
@@ -33,8 +33,8 @@ final class DataDirOptions {
       flags.put("data-dir", dataDir);
     }
     Settings settings = Settings.resolve(flags, invocation.environment());
-    NodeConfig config = NodeConfig.read(settings, Program.engineNames());
-    invocation.warnOfUnknownSettings(config);
+    NodeConfig config = NodeConfig.read(settings, ProgramInfo.engineNames());
+    invocation.warnAboutUnknownSettings(config);
     return config;
   }
 }

@@ -59,7 +59,7 @@ public final class DefragCommand extends ClientCommand {
 
   /** Returns one client URL per member. A member that has never started has none, and no data. */
   private static List<String> memberUrls(RemoteCluster cluster) {
-    return Roster.readLocal(cluster).members().stream()
+    return MemberList.readLocal(cluster).members().stream()
         .flatMap(member -> member.getClientURLsList().stream().limit(1))
         .toList();
   }

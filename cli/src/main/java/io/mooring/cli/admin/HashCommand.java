@@ -7,9 +7,9 @@ import io.mooring.api.etcdserverpb.HashKVResponse;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.cli.command.AdminCommand;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.Table;
-import io.mooring.cli.command.Values;
+import io.mooring.cli.command.TextTable;
 import io.mooring.client.internal.Call;
 import io.mooring.client.internal.Rpc;
 import io.mooring.member.bootstrap.RemoteCluster;
@@ -56,27 +56,28 @@ final class HashCommand extends AdminCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    long asked = given == null ? 0 : Values.number("rev", given, 1, Long.MAX_VALUE);
-    Roster roster = Roster.read(cluster);
+    long requestedRevision =
+        given == null ? 0 : OptionValues.number("rev", given, 1, Long.MAX_VALUE);
+    MemberList roster = MemberList.read(cluster);
     List<String> problems = new ArrayList<>();
     Map<Member, String> urls = new LinkedHashMap<>();
     for (Member member : roster.members()) {
       if (!member.getIsLearner()) {
         roster
-            .answeringUrl(member)
+            .reachableUrl(member)
             .ifPresentOrElse(
                 url -> urls.put(member, url),
-                () -> problems.add("member " + Roster.label(member) + " is unreachable"));
+                () -> problems.add("member " + MemberList.label(member) + " is unreachable"));
       }
     }
-    long revision = asked > 0 ? asked : commonRevision(cluster, urls);
-    Table table = new Table("NAME", "REVISION", "COMPACTED", "HASH");
+    long revision = requestedRevision > 0 ? requestedRevision : commonRevision(cluster, urls);
+    TextTable table = new TextTable("NAME", "REVISION", "COMPACTED", "HASH");
     Map<Long, Long> hashByCompaction = new HashMap<>();
     for (Map.Entry<Member, String> entry : urls.entrySet()) {
       String name = roster.uniqueName(entry.getKey());
-      HashKVResponse answer = hash(cluster, entry.getValue(), revision);
-      long compacted = Math.max(0, answer.getCompactRevision());
-      long hash = Integer.toUnsignedLong(answer.getHash());
+      HashKVResponse response = hash(cluster, entry.getValue(), revision);
+      long compacted = Math.max(0, response.getCompactRevision());
+      long hash = Integer.toUnsignedLong(response.getHash());
       if (hashByCompaction.computeIfAbsent(compacted, first -> hash) != hash) {
         problems.add(
             "member "

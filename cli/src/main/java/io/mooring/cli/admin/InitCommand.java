@@ -2,17 +2,17 @@ package io.mooring.cli.admin;
 
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
-import io.mooring.cli.process.Program;
+import io.mooring.cli.process.ProgramInfo;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Setting;
 import io.mooring.config.Settings;
 import io.mooring.member.MemberTls;
 import io.mooring.member.bootstrap.ClusterInit;
-import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsSupport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -62,8 +62,8 @@ public final class InitCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    invocation.host().silenceLog();
-    Duration limit = Values.duration("command-timeout", timeout);
+    invocation.host().disableLogging();
+    Duration limit = OptionValues.duration("command-timeout", timeout);
     CommandLineParser.Parsed parsed = CommandLineParser.parse(flags.toArray(String[]::new));
     if (parsed.action() != CommandLineParser.Action.START) {
       throw UsageException.syntax(
@@ -71,14 +71,14 @@ public final class InitCommand implements Command {
     }
     parsed.notes().forEach(note -> invocation.err().println("mooring: " + SafeText.of(note)));
     Settings settings = Settings.resolve(parsed.flags(), invocation.environment());
-    NodeConfig config = NodeConfig.read(settings, Program.engineNames());
-    invocation.warnOfUnknownSettings(config);
+    NodeConfig config = NodeConfig.read(settings, ProgramInfo.engineNames());
+    invocation.warnAboutUnknownSettings(config);
     if (settings.get("initial-cluster").source() == Setting.Source.DEFAULT
         && !config.cluster().needsInit()) {
       throw UsageException.syntax(
           "init requires a member's configuration: pass --config-file or --initial-cluster");
     }
-    try (Tls tls = MemberTls.read(config.tls().peers())) {
+    try (TlsSupport tls = MemberTls.read(config.tls().peers())) {
       long clusterId =
           ClusterInit.run(
               config, tls, limit, reason -> invocation.err().println(SafeText.of(reason)));

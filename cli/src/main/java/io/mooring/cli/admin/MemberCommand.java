@@ -4,12 +4,12 @@ import static io.mooring.client.BlockingClient.await;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.AdminCommand;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.Table;
+import io.mooring.cli.command.TextTable;
 import io.mooring.cli.command.UsageException;
 import io.mooring.client.Cluster;
 import io.mooring.member.bootstrap.RemoteCluster;
@@ -41,11 +41,11 @@ public final class MemberCommand {
   abstract static class Change extends AdminCommand {
 
     @Override
-    protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
-      return switch (refusal) {
+    protected @Nullable String explain(EtcdError rejection, RemoteCluster cluster) {
+      return switch (rejection) {
         case UNHEALTHY_CLUSTER, NOT_ENOUGH_STARTED ->
             "membership change rejected because it could cause a loss of quorum. "
-                + Roster.read(cluster).adviseOnAbsent();
+                + MemberList.read(cluster).adviceForUnreachableVoters();
         case BAD_MEMBER_URLS -> "a peer URL must be http://HOST:PORT or https://HOST:PORT";
         case PEER_URL_EXISTS ->
             "another member already uses this peer URL (see mooring member list)";
@@ -54,7 +54,7 @@ public final class MemberCommand {
         case NOT_LEARNER -> "the member is already a voting member";
         case LEARNER_NOT_READY ->
             "the learner has not caught up with the leader; make sure it is running, then retry";
-        default -> super.explain(refusal, cluster);
+        default -> super.explain(rejection, cluster);
       };
     }
   }
@@ -66,17 +66,17 @@ public final class MemberCommand {
     private String word = "";
 
     /** Makes the change and returns the outcome, which is printed after the member's name. */
-    abstract String change(Cluster cluster, Roster roster, Member member);
+    abstract String change(Cluster cluster, MemberList roster, Member member);
 
     @Override
     protected final int run(RemoteCluster cluster, Invocation invocation) {
-      Roster roster = Roster.read(cluster);
+      MemberList roster = MemberList.read(cluster);
       Member member = roster.find(word);
       String outcome = change(cluster.client().cluster(), roster, member);
       print(
           invocation,
-          "member " + Roster.label(member) + " " + outcome,
-          JsonObject.of("id", Roster.id(member), "name", member.getName()));
+          "member " + MemberList.label(member) + " " + outcome,
+          JsonObject.of("id", MemberList.id(member), "name", member.getName()));
       return 0;
     }
   }
@@ -118,14 +118,14 @@ public final class MemberCommand {
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       boolean hasLeader = await(cluster.client().cluster().status()).leaderId() != 0;
-      Roster roster = hasLeader ? Roster.read(cluster) : Roster.readLocal(cluster);
+      MemberList roster = hasLeader ? MemberList.read(cluster) : MemberList.readLocal(cluster);
       if (!hasLeader) {
         invocation.err().println("mooring: the member has no leader, so this list may be stale");
       }
       if (json()) {
         roster.members().forEach(member -> invocation.out().println(SafeText.json(object(member))));
       } else {
-        Table table = new Table("NAME", "ID", "ROLE", "STATUS", "PEER URLS", "CLIENT URLS");
+        TextTable table = new TextTable("NAME", "ID", "ROLE", "STATUS", "PEER URLS", "CLIENT URLS");
         roster.members().forEach(member -> table.add(row(member)));
         invocation.out().print(table);
       }
@@ -135,7 +135,7 @@ public final class MemberCommand {
     private static List<String> row(Member member) {
       return List.of(
           member.getName(),
-          Roster.id(member),
+          MemberList.id(member),
           member.getIsLearner() ? "learner" : "voter",
           member.getName().isEmpty() ? "unstarted" : "started",
           String.join(",", member.getPeerURLsList()),
@@ -145,7 +145,7 @@ public final class MemberCommand {
     private static JsonObject object(Member member) {
       return new JsonObject()
           .put("name", member.getName())
-          .put("id", Roster.id(member))
+          .put("id", MemberList.id(member))
           .put("learner", member.getIsLearner())
           .put("peer_urls", List.copyOf(member.getPeerURLsList()))
           .put("client_urls", List.copyOf(member.getClientURLsList()));
@@ -182,8 +182,8 @@ public final class MemberCommand {
             "NAME", name, "must not be empty or contain commas, equals signs or spaces");
       }
       List<String> urls = peerUrls.get();
-      Roster roster = Roster.read(cluster);
-      roster.members().forEach(member -> refuseIfTaken(member, urls));
+      MemberList roster = MemberList.read(cluster);
+      roster.members().forEach(member -> checkNameAndUrlsUnused(member, urls));
       Cluster calls = cluster.client().cluster();
       String id =
           Long.toHexString(await(learner ? calls.addLearner(urls) : calls.addMember(urls)).id());
@@ -208,15 +208,15 @@ public final class MemberCommand {
       return 0;
     }
 
-    private void refuseIfTaken(Member member, List<String> urls) {
+    private void checkNameAndUrlsUnused(Member member, List<String> urls) {
       boolean sameName = member.getName().equals(name);
       if (sameName || urls.stream().anyMatch(member.getPeerURLsList()::contains)) {
-        throw new StartException(
+        throw new StartupException(
             "member %s already has this %s; to replace it, first run: %s"
                 .formatted(
-                    Roster.label(member),
+                    MemberList.label(member),
                     sameName ? "name" : "peer URL",
-                    Hints.command("member remove", Roster.id(member))));
+                    Hints.command("member remove", MemberList.id(member))));
       }
     }
 
@@ -224,7 +224,7 @@ public final class MemberCommand {
      * Returns the new member's {@code --initial-cluster}. A joining member finds its peers by URL,
      * so an ID can substitute for a name.
      */
-    private String initialCluster(Roster roster, List<String> urls) {
+    private String initialCluster(MemberList roster, List<String> urls) {
       List<String> entries = new ArrayList<>();
       for (Member member : roster.members()) {
         member.getPeerURLsList().forEach(url -> entries.add(roster.uniqueName(member) + "=" + url));
@@ -233,7 +233,7 @@ public final class MemberCommand {
       return String.join(",", entries);
     }
 
-    private String nextStep(Roster before) {
+    private String nextStep(MemberList before) {
       if (learner) {
         return "\n\nWhen it has caught up, run: " + Hints.command("member promote", name);
       }
@@ -248,10 +248,10 @@ public final class MemberCommand {
   static final class Remove extends Action {
 
     @Override
-    String change(Cluster cluster, Roster roster, Member member) {
+    String change(Cluster cluster, MemberList roster, Member member) {
       if (!member.getIsLearner()
           && roster.members().stream().filter(it -> !it.getIsLearner()).count() == 1) {
-        throw new StartException("cannot remove the only voting member of a cluster");
+        throw new StartupException("cannot remove the only voting member of a cluster");
       }
       await(cluster.removeMember(member.getID()));
       return "removed";
@@ -262,7 +262,7 @@ public final class MemberCommand {
   static final class Promote extends Action {
 
     @Override
-    String change(Cluster cluster, Roster roster, Member member) {
+    String change(Cluster cluster, MemberList roster, Member member) {
       await(cluster.promote(member.getID()));
       return "promoted to a voting member";
     }
@@ -274,7 +274,7 @@ public final class MemberCommand {
     @Mixin private PeerUrls peerUrls = new PeerUrls();
 
     @Override
-    String change(Cluster cluster, Roster roster, Member member) {
+    String change(Cluster cluster, MemberList roster, Member member) {
       await(cluster.updateMember(member.getID(), peerUrls.get()));
       return "updated with peer URLs " + SafeText.of(String.join(",", peerUrls.get()));
     }
@@ -287,9 +287,9 @@ public final class MemberCommand {
   public static final class MoveLeader extends Action {
 
     @Override
-    String change(Cluster cluster, Roster roster, Member member) {
+    String change(Cluster cluster, MemberList roster, Member member) {
       if (member.getIsLearner()) {
-        throw new StartException(
+        throw new StartupException(
             "a learner cannot become the leader; first run: "
                 + Hints.command("member promote", roster.uniqueName(member)));
       }

@@ -1,7 +1,7 @@
 package io.mooring.cli.admin;
 
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
@@ -43,7 +43,7 @@ public final class RecoverCommand implements Command {
   @Override
   public int run(Invocation invocation) {
     PrintStream out = invocation.out();
-    invocation.host().silenceLog();
+    invocation.host().disableLogging();
     try (StoppedMember member = StoppedMember.open(location.settings(invocation))) {
       Survivor survivor = member.survivor();
       String id = Long.toHexString(survivor.identity().memberId());
@@ -57,7 +57,7 @@ public final class RecoverCommand implements Command {
         return 0;
       }
       if (!confirmed.equals(name) && !confirmed.equals(id)) {
-        throw new StartException(
+        throw new StartupException(
             "recover: %s belongs to member %s, not %s; no changes were made"
                 .formatted(survivor.directory(), SafeText.of(name), SafeText.of(confirmed)));
       }

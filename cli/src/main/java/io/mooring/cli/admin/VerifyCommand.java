@@ -23,9 +23,9 @@ public final class VerifyCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    invocation.host().silenceLog();
+    invocation.host().disableLogging();
     try (StoppedMember member = StoppedMember.openToVerify(location.settings(invocation))) {
-      if (member.clearRefutedMark()) {
+      if (member.clearDisprovedMarker()) {
         invocation.out().println("Cleared the corruption marker.");
       }
       Survivor found = member.survivor();

@@ -47,10 +47,10 @@ public final class AuthCommand {
     }
 
     @Override
-    protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
-      return refusal == EtcdError.USER_NOT_FOUND
+    protected @Nullable String explain(EtcdError rejection, RemoteCluster cluster) {
+      return rejection == EtcdError.USER_NOT_FOUND
           ? "authentication requires a root user; first run: mooring user add root"
-          : super.explain(refusal, cluster);
+          : super.explain(rejection, cluster);
     }
   }
 

@@ -4,7 +4,7 @@ import io.mooring.catalogue.Namespace;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.ConnectionOptions;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.Values;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.client.Auth;
 import io.mooring.client.KeyRange;
 import io.mooring.client.Permission;
@@ -46,7 +46,7 @@ final class NamespaceRoleCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    Namespace namespace = Values.namespace(name);
+    Namespace namespace = OptionValues.namespace(name);
     String role = (readOnly ? "namespace-reader:" : "namespace:") + name;
     Permission.Access access = readOnly ? Permission.Access.READ : Permission.Access.READ_WRITE;
     List<String> prefixes =

@@ -6,10 +6,10 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.cli.command.AdminCommand;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.RangeOptions;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
 import io.mooring.client.KeyRange;
 import io.mooring.client.Permission;
 import io.mooring.member.bootstrap.RemoteCluster;
@@ -37,7 +37,7 @@ public final class RoleCommand {
   private static final String KEY_HELP = "Key, or the start of a range";
   private static final String END_HELP = "End of the range (exclusive)";
 
-  static String describeAbsence(RemoteCluster cluster, String role) {
+  static String notFoundMessage(RemoteCluster cluster, String role) {
     return "no such role: %s%s\nTo create it, run: %s"
         .formatted(
             SafeText.of(role),
@@ -57,16 +57,16 @@ public final class RoleCommand {
     }
 
     @Override
-    protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
-      return switch (refusal) {
-        case ROLE_NOT_FOUND -> describeAbsence(cluster, role);
+    protected @Nullable String explain(EtcdError rejection, RemoteCluster cluster) {
+      return switch (rejection) {
+        case ROLE_NOT_FOUND -> notFoundMessage(cluster, role);
         case ROLE_EXISTS -> "role " + SafeText.of(role) + " already exists";
         case INVALID_AUTH_MANAGEMENT ->
             "the root role cannot be deleted while authentication is enabled";
         case PERMISSION_NOT_GRANTED ->
             "the role has no permission on exactly this key or range; "
                 + RoleDescription.read(cluster.client().auth(), role).text();
-        default -> super.explain(refusal, cluster);
+        default -> super.explain(rejection, cluster);
       };
     }
   }
@@ -76,7 +76,7 @@ public final class RoleCommand {
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
-      Values.checkName("ROLE", role);
+      OptionValues.checkName("ROLE", role);
       await(cluster.client().auth().addRole(role));
       return report(invocation, "created");
     }
@@ -140,7 +140,7 @@ public final class RoleCommand {
     protected int run(RemoteCluster cluster, Invocation invocation) {
       Permission.Access access =
           Stream.of(Permission.Access.values())
-              .filter(it -> RoleDescription.word(it).equalsIgnoreCase(type))
+              .filter(it -> RoleDescription.accessName(it).equalsIgnoreCase(type))
               .findAny()
               .orElseThrow(
                   () -> UsageException.invalid("TYPE", type, "must be read, write or readwrite"));

@@ -37,7 +37,7 @@ record RoleDescription(String role, List<Permission> permissions) {
   JsonObject json() {
     JsonArray list = new JsonArray();
     for (Permission permission : permissions) {
-      JsonObject object = JsonObject.of("type", word(permission.access()));
+      JsonObject object = JsonObject.of("type", accessName(permission.access()));
       SafeText.put(object, "key", permission.keys().start());
       SafeText.put(object, "range_end", permission.keys().end());
       list.add(object);
@@ -46,7 +46,7 @@ record RoleDescription(String role, List<Permission> permissions) {
   }
 
   static String describe(Permission permission) {
-    return word(permission.access()) + " on " + describe(permission.keys());
+    return accessName(permission.access()) + " on " + describe(permission.keys());
   }
 
   static String describe(KeyRange keys) {
@@ -65,7 +65,7 @@ record RoleDescription(String role, List<Permission> permissions) {
         : "keys from " + start + " up to but excluding " + SafeText.of(keys.end().toArray());
   }
 
-  static String word(Permission.Access access) {
+  static String accessName(Permission.Access access) {
     return switch (access) {
       case READ -> "read";
       case WRITE -> "write";

@@ -6,13 +6,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.Secrets;
 import io.mooring.api.os.ByteOrderMark;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.AdminCommand;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
 import io.mooring.client.Auth;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonObject;
@@ -54,13 +54,13 @@ public final class UserCommand {
     }
 
     @Override
-    protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
-      return switch (refusal) {
+    protected @Nullable String explain(EtcdError rejection, RemoteCluster cluster) {
+      return switch (rejection) {
         case USER_NOT_FOUND ->
             "no such user: "
                 + SafeText.of(
                     user.contains(":")
-                        ? Secrets.plainPart(user.split(":", 2)[0]) + ":" + Secrets.HIDDEN
+                        ? Secrets.safePrefix(user.split(":", 2)[0]) + ":" + Secrets.HIDDEN
                         : user)
                 + Hints.choices(user, cluster.await(cluster.client().auth().users()));
         case USER_EXISTS ->
@@ -68,7 +68,7 @@ public final class UserCommand {
                 .formatted(SafeText.of(user), Hints.command("user passwd", user));
         case INVALID_AUTH_MANAGEMENT ->
             "while authentication is enabled, the root user must exist and keep the root role";
-        default -> super.explain(refusal, cluster);
+        default -> super.explain(rejection, cluster);
       };
     }
   }
@@ -88,21 +88,22 @@ public final class UserCommand {
     private @Nullable Boolean interactive;
 
     String read(Invocation invocation) {
-      boolean asks = !Boolean.FALSE.equals(interactive) && invocation.host().readsTerminal();
+      boolean asks = !Boolean.FALSE.equals(interactive) && invocation.host().isStdinTerminal();
       if (!asks) {
         if (Boolean.TRUE.equals(interactive)) {
           invocation.noteIgnored("--interactive", "standard input is not a terminal");
         }
-        return checked(readLine(invocation.in()));
+        return validate(readLine(invocation.in()));
       }
-      String password = checked(ask(invocation, "New password: "));
-      if (!password.equals(ByteOrderMark.removeFromLine(ask(invocation, "Confirm password: ")))) {
+      String password = validate(promptForPassword(invocation, "New password: "));
+      if (!password.equals(
+          ByteOrderMark.removeFromLine(promptForPassword(invocation, "Confirm password: ")))) {
         throw UsageException.invalid("the passwords do not match");
       }
       return password;
     }
 
-    static String checked(String given) {
+    static String validate(String given) {
       String password = ByteOrderMark.removeFromLine(given);
       if (password.isEmpty()) {
         throw UsageException.invalid(
@@ -114,7 +115,7 @@ public final class UserCommand {
       return password;
     }
 
-    private static String ask(Invocation invocation, String prompt) {
+    private static String promptForPassword(Invocation invocation, String prompt) {
       return invocation
           .host()
           .askPassword(prompt)
@@ -138,7 +139,7 @@ public final class UserCommand {
           line.write(next);
         }
       } catch (IOException e) {
-        throw new StartException("cannot read standard input: " + e.getMessage());
+        throw new StartupException("cannot read standard input: " + e.getMessage());
       }
       String text = new String(ByteOrderMark.remove(line.toByteArray()), UTF_8);
       return text.split("\n", 2)[0].replaceFirst("\r$", "");
@@ -180,7 +181,7 @@ public final class UserCommand {
         password = user.substring(colon + 1);
         user = user.substring(0, colon);
       }
-      Values.checkName("USER", user);
+      OptionValues.checkName("USER", user);
       if (input.interactive != null && (noPassword || password != null)) {
         invocation.noteIgnored(
             "--interactive",
@@ -192,7 +193,7 @@ public final class UserCommand {
       } else if (password == null) {
         await(auth.addUser(user, input.read(invocation)));
       } else {
-        await(auth.addUser(user, NewPassword.checked(password)));
+        await(auth.addUser(user, NewPassword.validate(password)));
       }
       return report(invocation, "created");
     }
@@ -276,16 +277,16 @@ public final class UserCommand {
     String role = "";
 
     @Override
-    protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
-      return switch (refusal) {
-        case ROLE_NOT_FOUND -> RoleCommand.describeAbsence(cluster, role);
+    protected @Nullable String explain(EtcdError rejection, RemoteCluster cluster) {
+      return switch (rejection) {
+        case ROLE_NOT_FOUND -> RoleCommand.notFoundMessage(cluster, role);
         case ROLE_NOT_GRANTED ->
             "user %s does not have role %s%s"
                 .formatted(
                     SafeText.of(user),
                     SafeText.of(role),
                     Hints.choices(role, cluster.await(cluster.client().auth().rolesOf(user))));
-        default -> super.explain(refusal, cluster);
+        default -> super.explain(rejection, cluster);
       };
     }
   }

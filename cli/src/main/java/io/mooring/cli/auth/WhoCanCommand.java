@@ -70,7 +70,7 @@ final class WhoCanCommand implements Command {
   private static AuthTable readTable(RemoteCluster cluster) {
     Auth auth = cluster.client().auth();
     AuthTable table =
-        AuthTable.OFF.with(AuthState.newBuilder().setEnabled(true).setRevision(1).build());
+        AuthTable.DISABLED.with(AuthState.newBuilder().setEnabled(true).setRevision(1).build());
     for (String name : cluster.await(auth.users())) {
       User.Builder user =
           User.newBuilder()

@@ -1,10 +1,10 @@
 package io.mooring.cli.cert;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
 import io.mooring.net.tls.TlsException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -42,9 +42,10 @@ public final class CertCommand {
     PrintStream silent =
         new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
     try {
-      new CertIssuer(directory, member, Instant.now(), Duration.ofDays(MAX_DAYS), silent).members();
+      new CertIssuer(directory, member, Instant.now(), Duration.ofDays(MAX_DAYS), silent)
+          .issueMemberCertificates();
     } catch (IOException e) {
-      throw new StartException("cannot create certificates in " + root + ": " + e);
+      throw new StartupException("cannot create certificates in " + root + ": " + e);
     }
     return directory.member("loopback");
   }
@@ -78,14 +79,14 @@ public final class CertCommand {
     public int run(Invocation invocation) {
       CertDirectory directory =
           new CertDirectory(root, cas == null ? root.resolve(CertDirectory.AUTHORITY) : cas);
-      Duration validity = Duration.ofDays(Values.number("days", days, 1, MAX_DAYS));
+      Duration validity = Duration.ofDays(OptionValues.number("days", days, 1, MAX_DAYS));
       try {
         run(directory, invocation.clock().instant(), validity, invocation);
         return 0;
       } catch (IOException e) {
-        throw new StartException("cert: " + e);
+        throw new StartupException("cert: " + e);
       } catch (TlsException e) {
-        throw new StartException("cert: " + e.value() + ": " + e.rule());
+        throw new StartupException("cert: " + e.value() + ": " + e.rule());
       }
     }
   }
@@ -110,7 +111,8 @@ public final class CertCommand {
     @Override
     void run(CertDirectory directory, Instant now, Duration validity, Invocation invocation)
         throws IOException {
-      new CertIssuer(directory, subjects(members, true), now, validity, invocation.out()).members();
+      new CertIssuer(directory, subjects(members, true), now, validity, invocation.out())
+          .issueMemberCertificates();
     }
   }
 
@@ -133,10 +135,10 @@ public final class CertCommand {
         throws IOException {
       if (newCa && directory.hasCa(CertDirectory.CLIENT_CA)) {
         invocation.noteIgnored(
-            "--new-ca", "the CA in " + directory.cas() + " already exists and is used");
+            "--new-ca", "the CA in " + directory.caDirectory() + " already exists and is used");
       }
       new CertIssuer(directory, subjects(names, false), now, validity, invocation.out())
-          .clients(newCa);
+          .issueClientCertificates(newCa);
     }
   }
 

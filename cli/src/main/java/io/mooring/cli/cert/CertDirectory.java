@@ -2,7 +2,7 @@ package io.mooring.cli.cert;
 
 import io.mooring.api.os.FileModes;
 import io.mooring.api.os.FileOps;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.net.tls.CertificateAuthority;
 import io.mooring.net.tls.CertifiedKey;
 import java.io.IOException;
@@ -24,9 +24,9 @@ import java.util.stream.Stream;
  * </pre>
  *
  * @param root the {@code certs} directory
- * @param cas the directory that contains the CAs
+ * @param caDirectory the directory that contains the CAs
  */
-record CertDirectory(Path root, Path cas) {
+record CertDirectory(Path root, Path caDirectory) {
 
   static final String AUTHORITY = "authority";
   static final String CLIENTS = "clients";
@@ -58,11 +58,11 @@ record CertDirectory(Path root, Path cas) {
   }
 
   Path caCertificate(String ca) {
-    return cas.resolve(ca + ".crt");
+    return caDirectory.resolve(ca + ".crt");
   }
 
   private Path caKey(String ca) {
-    return cas.resolve(ca + ".key");
+    return caDirectory.resolve(ca + ".key");
   }
 
   boolean hasCa(String ca) {
@@ -72,14 +72,14 @@ record CertDirectory(Path root, Path cas) {
   /**
    * Reads a CA, even if it has expired.
    *
-   * @throws StartException if the CA does not exist
+   * @throws StartupException if the CA does not exist
    */
   CertificateAuthority readCa(String ca) {
     if (!hasCa(ca)) {
-      throw new StartException(
+      throw new StartupException(
           ("cert: no CA found in %s; run this command where \"mooring cert member\" was run,"
                   + " or specify the location with --dir or --ca-dir")
-              .formatted(cas.toAbsolutePath()));
+              .formatted(caDirectory.toAbsolutePath()));
     }
     Instant begin = CertifiedKey.readCertificate(caCertificate(ca)).getNotBefore().toInstant();
     return new CertificateAuthority(CertifiedKey.read(caCertificate(ca), caKey(ca), begin));
@@ -92,17 +92,17 @@ record CertDirectory(Path root, Path cas) {
   void checkCreatable(String ca) throws IOException {
     boolean lost =
         subjects().stream().anyMatch(subject -> Files.exists(subject.resolve(ca + ".crt")))
-            || (!Files.exists(cas) && !list(root).isEmpty());
+            || (!Files.exists(caDirectory) && !list(root).isEmpty());
     if (!hasCa(ca) && lost) {
-      throw new StartException(
+      throw new StartupException(
           ("cert: %s is missing, but its keys signed the certificates in %s; restore it, or"
                   + " use --ca-dir or --dir")
-              .formatted(Files.exists(cas) ? caKey(ca) : cas, root));
+              .formatted(Files.exists(caDirectory) ? caKey(ca) : caDirectory, root));
     }
   }
 
   CertificateAuthority createCa(String ca, Instant now) throws IOException {
-    Files.createDirectories(cas, FileModes.privateDirectory());
+    Files.createDirectories(caDirectory, FileModes.privateDirectory());
     CertificateAuthority created = CertificateAuthority.create("mooring " + ca, now, CA_VALIDITY);
     created.key().write(caCertificate(ca), caKey(ca));
     return created;

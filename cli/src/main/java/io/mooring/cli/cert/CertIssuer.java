@@ -4,7 +4,7 @@ import static io.mooring.cli.cert.CertDirectory.CLIENT_CA;
 import static io.mooring.cli.cert.CertDirectory.PEER_CA;
 
 import io.mooring.api.os.FileModes;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.Hints;
 import io.mooring.net.tls.CertificateAuthority;
 import io.mooring.net.tls.CertificateAuthority.Use;
@@ -51,12 +51,12 @@ final class CertIssuer {
     this.out = out;
   }
 
-  void members() throws IOException {
-    List<Path> made = newDirectories(directory::member);
+  void issueMemberCertificates() throws IOException {
+    List<Path> directories = newDirectories(directory::member);
     directory.checkCreatable(CLIENT_CA);
     directory.checkCreatable(PEER_CA);
-    CertificateAuthority clients = ca(CLIENT_CA, true);
-    CertificateAuthority peers = ca(PEER_CA, true);
+    CertificateAuthority clients = loadOrCreateCa(CLIENT_CA, true);
+    CertificateAuthority peers = loadOrCreateCa(PEER_CA, true);
     for (Map.Entry<String, List<String>> member : subjects.entrySet()) {
       String name = member.getKey();
       List<String> hosts = member.getValue();
@@ -73,16 +73,16 @@ final class CertIssuer {
       writeAuthority(clients, target, CLIENT_CA);
       writeAuthority(peers, target, PEER_CA);
     }
-    print(made, "member");
+    print(directories, "member");
     out.println("Start each member with https URLs and its own certificate directory:");
     out.println();
-    made.forEach(target -> out.println("  " + option(target)));
+    directories.forEach(target -> out.println("  " + certsDirFlag(target)));
     out.println();
     out.println("Clients then need certificates too. To create one, run: mooring cert client NAME");
     out.println("To allow passwords and browsers instead, add --client-cert-auth=false");
   }
 
-  private static String option(Path target) {
+  private static String certsDirFlag(Path target) {
     return "--certs-dir " + Hints.quote(target.toString());
   }
 
@@ -90,10 +90,10 @@ final class CertIssuer {
    * Issues client certificates. A missing CA is created only if {@code newCa} is set, because no
    * existing member would trust it.
    */
-  void clients(boolean newCa) throws IOException {
-    List<Path> made = newDirectories(directory::client);
+  void issueClientCertificates(boolean newCa) throws IOException {
+    List<Path> directories = newDirectories(directory::client);
     directory.checkCreatable(CLIENT_CA);
-    CertificateAuthority clients = ca(CLIENT_CA, newCa);
+    CertificateAuthority clients = loadOrCreateCa(CLIENT_CA, newCa);
     for (String name : subjects.keySet()) {
       Path target = directory.client(name);
       Files.createDirectories(target, FileModes.privateDirectory());
@@ -102,20 +102,21 @@ final class CertIssuer {
           .write(target.resolve("client.crt"), target.resolve("client.key"));
       writeAuthority(clients, target, CLIENT_CA);
     }
-    print(made, "client");
+    print(directories, "client");
     out.println("Pass the directory to any command, or set ETCDCTL_CERTS_DIR:");
     out.println();
-    made.forEach(target -> out.println("  mooring status " + option(target)));
+    directories.forEach(target -> out.println("  mooring status " + certsDirFlag(target)));
   }
 
-  private void print(List<Path> made, String kind) {
-    for (Path target : made) {
+  private void print(List<Path> directories, String kind) {
+    for (Path target : directories) {
       out.println(
           "created %s for %s %s, valid for %s days"
               .formatted(target, kind, target.getFileName(), validity.toDays()));
     }
     out.println(
-        "keep %s in a safe place: it contains the CA private keys".formatted(directory.cas()));
+        "keep %s in a safe place: it contains the CA private keys"
+            .formatted(directory.caDirectory()));
     out.println();
   }
 
@@ -124,7 +125,7 @@ final class CertIssuer {
     List<Path> targets = subjects.keySet().stream().map(place).toList();
     for (Path target : targets) {
       if (Files.exists(target)) {
-        throw new StartException(
+        throw new StartupException(
             ("cert: %s already exists; run \"mooring cert renew\", or move it away to create new"
                     + " keys")
                 .formatted(target));
@@ -133,7 +134,7 @@ final class CertIssuer {
     return targets;
   }
 
-  private CertificateAuthority ca(String name, boolean mayCreate) throws IOException {
+  private CertificateAuthority loadOrCreateCa(String name, boolean mayCreate) throws IOException {
     if (mayCreate && !directory.hasCa(name)) {
       CertificateAuthority created = directory.createCa(name, now);
       out.println(
@@ -144,7 +145,7 @@ final class CertIssuer {
     CertificateAuthority ca = directory.readCa(name);
     Instant end = ca.key().certificate().getNotAfter().toInstant();
     if (now.isAfter(end)) {
-      throw new StartException(
+      throw new StartupException(
           "cert: %s expired at %s; run \"mooring cert renew\" first"
               .formatted(directory.caCertificate(name), end));
     }

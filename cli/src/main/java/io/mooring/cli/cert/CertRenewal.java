@@ -1,7 +1,7 @@
 package io.mooring.cli.cert;
 
 import io.mooring.api.os.FileOps;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.net.tls.CertificateAuthority;
 import io.mooring.net.tls.CertifiedKey;
 import java.io.IOException;
@@ -76,19 +76,19 @@ final class CertRenewal {
     List<Path> all = directory.subjects();
     for (String name : names) {
       if (all.stream().noneMatch(subject -> subject.endsWith(name))) {
-        throw nothing("member or client " + name);
+        throw notFound("member or client " + name);
       }
     }
     if (all.isEmpty()) {
-      throw nothing("certificate");
+      throw notFound("certificate");
     }
     return all.stream()
         .filter(subject -> names.isEmpty() || names.stream().anyMatch(subject::endsWith))
         .toList();
   }
 
-  private StartException nothing(String what) {
-    return new StartException(
+  private StartupException notFound(String what) {
+    return new StartupException(
         "cert: no %s found in %s (see --dir)".formatted(what, directory.root().toAbsolutePath()));
   }
 
@@ -96,7 +96,7 @@ final class CertRenewal {
     CertificateAuthority ca = cas.computeIfAbsent(caName, this::readCa);
     X509Certificate old = CertifiedKey.readCertificate(file);
     if (!ca.hasSigned(old)) {
-      throw new StartException(
+      throw new StartupException(
           "cert: %s was not signed by %s; specify its CA with --ca-dir"
               .formatted(file, directory.caCertificate(caName)));
     }

@@ -1,6 +1,6 @@
 package io.mooring.cli.cluster;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.UsageException;
@@ -69,7 +69,7 @@ public final class ClusterCommand {
       LocalCluster wanted = options.cluster(directory());
       LocalCluster existing =
           LocalCluster.exists(directory()) ? LocalCluster.load(directory()) : null;
-      LocalCluster cluster = existing == null ? wanted : continued(existing, wanted.flags());
+      LocalCluster cluster = existing == null ? wanted : applyOptions(existing, wanted.flags());
       new ClusterControl(cluster, invocation).start(existing);
       return 0;
     }
@@ -78,39 +78,39 @@ public final class ClusterCommand {
      * Applies the options to an existing cluster. Its size and ports are fixed. Flags and engines
      * can change only for stopped members.
      */
-    private LocalCluster continued(LocalCluster existing, List<String> flags) {
-      refuseDifference(options, existing);
+    private LocalCluster applyOptions(LocalCluster existing, List<String> flags) {
+      checkSameSizeAndPorts(options, existing);
       LocalCluster cluster = existing;
       if (options.changesFlagsOf(existing)) {
-        refuseWhileRunning(existing);
+        checkAllStopped(existing);
         cluster = existing.withFlags(flags);
       }
       for (LocalMember member : existing.members()) {
         String engine = options.engineOf(member);
-        if (!engine.equals(member.engine()) && MemberHandle.find(member) != null) {
+        if (!engine.equals(member.engine()) && PidFile.findProcess(member) != null) {
           String restart = "restart %s --storage-engine %s".formatted(member.number(), engine);
-          throw new StartException(
+          throw new StartupException(
               "cluster: %s is running with the %s engine; to change it, run: %s"
-                  .formatted(member.name(), member.engine(), existing.control(restart)));
+                  .formatted(member.name(), member.engine(), existing.clusterCommand(restart)));
         }
         cluster = cluster.withEngine(member.number(), engine);
       }
       return cluster;
     }
 
-    private static void refuseWhileRunning(LocalCluster existing) {
+    private static void checkAllStopped(LocalCluster existing) {
       if (!existing.running().isEmpty()) {
-        throw new StartException(
+        throw new StartupException(
             "cluster: the members are running with different flags; first run: "
-                + existing.control("stop"));
+                + existing.clusterCommand("stop"));
       }
     }
   }
 
-  private static void refuseDifference(ClusterOptions options, LocalCluster existing) {
-    String difference = options.difference(existing);
+  private static void checkSameSizeAndPorts(ClusterOptions options, LocalCluster existing) {
+    String difference = options.describeMismatch(existing);
     if (difference != null) {
-      throw new StartException(
+      throw new StartupException(
           ("cluster: %s contains a cluster %s; to create a different one, stop it and delete that"
                   + " directory")
               .formatted(existing.directory(), difference));
@@ -121,7 +121,7 @@ public final class ClusterCommand {
    * A command that acts on an existing cluster. It accepts the options of {@code start}, so that
    * scripts can pass the same ones to every command.
    */
-  abstract static class OnExisting extends Action {
+  abstract static class ExistingClusterAction extends Action {
 
     final ClusterOptions options = new ClusterOptions();
 
@@ -146,7 +146,7 @@ public final class ClusterCommand {
     }
 
     LocalCluster load(int expectedArguments) {
-      ClusterOptions.refuseExtra(arguments, expectedArguments);
+      ClusterOptions.rejectExtraArguments(arguments, expectedArguments);
       return LocalCluster.load(directory());
     }
   }
@@ -154,7 +154,7 @@ public final class ClusterCommand {
   /**
    * A command that starts no member. It reports options that don't match the cluster as ignored.
    */
-  abstract static class WithoutStart extends OnExisting {
+  abstract static class NonStartingAction extends ExistingClusterAction {
 
     @Option(names = "--storage-engine", hidden = true)
     void engines(String text) {
@@ -163,7 +163,7 @@ public final class ClusterCommand {
 
     ClusterControl control(int expectedArguments, Invocation invocation) {
       LocalCluster cluster = load(expectedArguments);
-      String difference = options.difference(cluster);
+      String difference = options.describeMismatch(cluster);
       if (difference != null) {
         invocation.noteIgnored("--members or --port-offset", "this is a cluster " + difference);
       }
@@ -180,7 +180,7 @@ public final class ClusterCommand {
   @CommandLine.Command(
       name = "status",
       description = "Show the state of each member. Exits with 1 if any member is stopped.")
-  static final class Status extends WithoutStart {
+  static final class Status extends NonStartingAction {
     @Override
     public int run(Invocation invocation) {
       return control(0, invocation).status() ? 0 : 1;
@@ -190,7 +190,7 @@ public final class ClusterCommand {
   @CommandLine.Command(
       name = "stop",
       description = "Stop all members. Their data is kept for the next start.")
-  static final class Stop extends WithoutStart {
+  static final class Stop extends NonStartingAction {
     @Override
     public int run(Invocation invocation) {
       control(0, invocation).stop();
@@ -220,7 +220,7 @@ public final class ClusterCommand {
   }
 
   @CommandLine.Command(name = "kill", description = "Kill a member to simulate a crash.")
-  static final class Kill extends WithoutStart {
+  static final class Kill extends NonStartingAction {
 
     @Mixin private MemberArgument member = new MemberArgument();
 
@@ -234,7 +234,7 @@ public final class ClusterCommand {
   @CommandLine.Command(
       name = "restart",
       description = "Restart a member, or start it if it is stopped.")
-  static final class Restart extends OnExisting {
+  static final class Restart extends ExistingClusterAction {
 
     @Mixin private MemberArgument member = new MemberArgument();
 
@@ -250,12 +250,12 @@ public final class ClusterCommand {
     @Override
     public int run(Invocation invocation) {
       LocalCluster saved = load(1);
-      refuseDifference(options, saved);
+      checkSameSizeAndPorts(options, saved);
       if (options.changesFlagsOf(saved)) {
-        throw new StartException(
+        throw new StartupException(
             ("cluster: all members share the same flags; to change them, run %s and then %s --"
                     + " FLAGS")
-                .formatted(saved.control("stop"), saved.control("start")));
+                .formatted(saved.clusterCommand("stop"), saved.clusterCommand("start")));
       }
       int number = member.number;
       LocalCluster cluster = saved.withEngine(number, options.engineOf(saved.member(number)));

@@ -2,12 +2,12 @@ package io.mooring.cli.cluster;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.os.FileOps;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.MemberFormat;
 import io.mooring.cli.command.MemberHttp;
-import io.mooring.cli.command.MemberText;
-import io.mooring.cli.command.Table;
-import io.mooring.cli.process.Program;
+import io.mooring.cli.command.TextTable;
+import io.mooring.cli.process.ProgramInfo;
 import io.mooring.client.MemberStatus;
 import io.mooring.client.internal.StatusException;
 import io.mooring.member.bootstrap.RemoteCluster;
@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Starts, stops and lists the members of a {@link LocalCluster}, each of which runs in its own
- * process. All methods block, and throw {@link StartException} on failure.
+ * process. All methods block, and throw {@link StartupException} on failure.
  */
 final class ClusterControl {
 
-  private static final long READY_LIMIT_MS = TimeUnit.SECONDS.toMillis(60);
-  private static final long STOP_LIMIT_MS = TimeUnit.SECONDS.toMillis(20);
-  private static final Duration STATUS_LIMIT = Duration.ofSeconds(5);
+  private static final long READY_TIMEOUT_MS = TimeUnit.SECONDS.toMillis(60);
+  private static final long STOP_TIMEOUT_MS = TimeUnit.SECONDS.toMillis(20);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
   private static final long POLL_MS = 100;
   private static final int TAIL_LINES = 8;
 
@@ -54,7 +54,7 @@ final class ClusterControl {
     this.cluster = cluster;
     this.out = invocation.out();
     this.environment = invocation.environment();
-    invocation.host().silenceLog();
+    invocation.host().disableLogging();
   }
 
   /**
@@ -67,7 +67,7 @@ final class ClusterControl {
     MemberConfigs configs = MemberConfigs.of(cluster, environment);
     List<LocalMember> stopped = new ArrayList<>();
     for (LocalMember member : cluster.members()) {
-      ProcessHandle running = MemberHandle.find(member);
+      ProcessHandle running = PidFile.findProcess(member);
       if (running == null) {
         configs.checkPorts(member);
         stopped.add(member);
@@ -84,7 +84,7 @@ final class ClusterControl {
     try {
       stopped.forEach(member -> started.add(launch(member)));
       awaitReady(cluster.members());
-    } catch (StartException e) {
+    } catch (StartupException e) {
       stop(started); // a partial cluster would be useless but still occupy the ports
       if (saved == null) {
         created.forEach(ClusterControl::delete);
@@ -93,26 +93,26 @@ final class ClusterControl {
       }
       throw e;
     }
-    show();
+    printMembers();
     out.println();
     configs.dnsAddresses().ifPresent(addresses -> out.printf("DNS: %s%n%n", addresses));
-    out.println("Try: " + cluster.command("put greeting hello"));
+    out.println("Try: " + cluster.clientCommand("put greeting hello"));
     out.println();
     out.println("To use etcdctl in this shell:");
     out.println();
-    out.print(cluster.shellLines());
+    out.print(cluster.etcdctlShellSetup());
   }
 
   /** Prints the member table, and returns whether all members are running. */
   boolean status() {
-    show();
+    printMembers();
     return cluster.running().equals(cluster.members());
   }
 
   void stop() {
     List<ProcessHandle> running = new ArrayList<>();
     for (LocalMember member : cluster.members()) {
-      ProcessHandle process = MemberHandle.find(member);
+      ProcessHandle process = PidFile.findProcess(member);
       if (process != null) {
         running.add(process);
       }
@@ -123,19 +123,19 @@ final class ClusterControl {
 
   void kill(int number) {
     LocalMember member = cluster.member(number);
-    ProcessHandle process = MemberHandle.find(member);
+    ProcessHandle process = PidFile.findProcess(member);
     if (process == null) {
-      throw new StartException("cluster: " + member.name() + " is not running");
+      throw new StartupException("cluster: " + member.name() + " is not running");
     }
     process.destroyForcibly();
     awaitExit(process);
     out.println(member.name() + " killed");
     out.println(
-        cluster.hasMajority()
+        cluster.hasQuorum()
             ? "The cluster still has quorum. To restart the member, run: "
-                + cluster.control("restart " + number)
+                + cluster.clusterCommand("restart " + number)
             : "The cluster has lost quorum, so reads and writes fail until you run: "
-                + cluster.control("start"));
+                + cluster.clusterCommand("start"));
   }
 
   /**
@@ -145,7 +145,7 @@ final class ClusterControl {
    */
   void restart(int number, LocalCluster saved) {
     LocalMember member = cluster.member(number);
-    ProcessHandle process = MemberHandle.find(member);
+    ProcessHandle process = PidFile.findProcess(member);
     if (process != null) {
       process.destroy();
       awaitExit(process);
@@ -153,26 +153,26 @@ final class ClusterControl {
     MemberConfigs.of(cluster, environment).checkPorts(member);
     cluster.save();
     launch(member);
-    if (!cluster.hasMajority()) {
-      throw new StartException(
+    if (!cluster.hasQuorum()) {
+      throw new StartupException(
           ("cluster: %s started, but there is no quorum to elect a leader; to start the other"
                   + " members, run: %s")
-              .formatted(member.name(), cluster.control("start")));
+              .formatted(member.name(), cluster.clusterCommand("start")));
     }
     try {
       awaitReady(List.of(member));
-    } catch (StartException e) {
-      if (MemberHandle.find(member) == null) {
+    } catch (StartupException e) {
+      if (PidFile.findProcess(member) == null) {
         saved.save();
       }
       throw e;
     }
-    show();
+    printMembers();
   }
 
   private ProcessHandle launch(LocalMember member) {
     earlierLogBytes.put(member, member.logFile().toFile().length());
-    return MemberHandle.start(cluster, member, Program.javaCommand());
+    return PidFile.startProcess(cluster, member, ProgramInfo.javaCommand());
   }
 
   private static void delete(Path path) {
@@ -181,7 +181,7 @@ final class ClusterControl {
         FileOps.deleteTree(path);
       }
     } catch (IOException e) {
-      throw new StartException(
+      throw new StartupException(
           "cluster: startup failed, and " + path + " could not be deleted: " + e);
     }
   }
@@ -193,25 +193,25 @@ final class ClusterControl {
 
   private static void awaitExit(ProcessHandle process) {
     try {
-      process.onExit().get(STOP_LIMIT_MS, TimeUnit.MILLISECONDS);
+      process.onExit().get(STOP_TIMEOUT_MS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      throw new StartException("process " + process.pid() + " did not exit in time");
+      throw new StartupException("process " + process.pid() + " did not exit in time");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new StartException("cluster: interrupted");
+      throw new StartupException("cluster: interrupted");
     }
   }
 
   /** Waits until every member responds and has a leader. Fails if one of the processes exits. */
   private void awaitReady(List<LocalMember> members) {
-    long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(READY_LIMIT_MS);
+    long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(READY_TIMEOUT_MS);
     try (RemoteCluster remote = connect()) {
       for (LocalMember member : members) {
         CompletableFuture<Reply> status = status(remote, member);
         while (!status.isDone() || !isReady(remote, member, status.join())) {
           members.forEach(this::checkRunning);
           if (System.nanoTime() - deadlineNs > 0) {
-            throw new StartException(
+            throw new StartupException(
                 "cluster: no leader was elected within a minute; see the log files in "
                     + cluster.directory());
           }
@@ -230,7 +230,7 @@ final class ClusterControl {
       return status != null && status.leaderId() != 0;
     }
     try {
-      int limitMs = (int) STATUS_LIMIT.toMillis();
+      int limitMs = (int) STATUS_TIMEOUT.toMillis();
       HttpURLConnection check = MemberHttp.open(remote, member.clientUrl() + "/readyz", limitMs);
       return MemberHttp.send(check, null).status() == HttpURLConnection.HTTP_OK;
     } catch (IOException e) {
@@ -239,8 +239,8 @@ final class ClusterControl {
   }
 
   private void checkRunning(LocalMember member) {
-    if (MemberHandle.find(member) == null) {
-      throw new StartException(
+    if (PidFile.findProcess(member) == null) {
+      throw new StartupException(
           "cluster: " + member.name() + " exited; its log ends with:\n" + tail(member));
     }
   }
@@ -257,7 +257,7 @@ final class ClusterControl {
   }
 
   private RemoteCluster connect() {
-    return new RemoteCluster(Map.of("endpoints", cluster.endpoints()), STATUS_LIMIT);
+    return new RemoteCluster(Map.of("endpoints", cluster.endpoints()), STATUS_TIMEOUT);
   }
 
   /**
@@ -275,9 +275,9 @@ final class ClusterControl {
                 new Reply(status, StatusException.is(failure, EtcdError.USER_EMPTY)));
   }
 
-  private void show() {
-    Table table =
-        new Table(
+  private void printMembers() {
+    TextTable table =
+        new TextTable(
             "N", "NAME", "PROCESS", "STATE", "CLIENTS", "ENGINE", "ID", "ROLE", "TERM", "INDEX",
             "APPLIED", "SIZE");
     boolean needsCredentials = false;
@@ -286,14 +286,15 @@ final class ClusterControl {
           cluster.members().stream().map(member -> status(remote, member)).toList();
       for (LocalMember member : cluster.members()) {
         Reply reply = remote.await(responses.get(member.number() - 1));
-        table.add(row(member, MemberHandle.find(member), reply));
+        table.add(row(member, PidFile.findProcess(member), reply));
         needsCredentials |= reply.needsCredentials();
       }
     }
     out.print(table);
     if (needsCredentials) {
       out.println(
-          "Authentication is enabled. For details, run: " + cluster.command("status --user root"));
+          "Authentication is enabled. For details, run: "
+              + cluster.clientCommand("status --user root"));
     }
   }
 
@@ -311,11 +312,11 @@ final class ClusterControl {
     row.add(member.engine());
     if (process != null && status != null) {
       row.add(Long.toHexString(status.memberId()));
-      row.add(MemberText.role(status));
+      row.add(MemberFormat.role(status));
       row.add(Long.toString(status.raftTerm()));
       row.add(Long.toString(status.raftIndex()));
       row.add(Long.toString(status.raftAppliedIndex()));
-      row.add(MemberText.size(status));
+      row.add(MemberFormat.size(status));
     }
     return row;
   }

@@ -1,9 +1,9 @@
 package io.mooring.cli.cluster;
 
 import io.mooring.base.Check;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
-import io.mooring.cli.process.Program;
+import io.mooring.cli.process.ProgramInfo;
 import io.mooring.config.ConfigException;
 import io.mooring.config.Flag;
 import io.mooring.config.FlagCatalogue;
@@ -50,7 +50,7 @@ final class ClusterOptions {
               + DEFAULT_MEMBERS
               + ")")
   void members(String text) {
-    members = (int) Values.number("members", text, 1, LocalCluster.MAX_MEMBERS);
+    members = (int) OptionValues.number("members", text, 1, LocalCluster.MAX_MEMBERS);
   }
 
   @Option(
@@ -61,7 +61,7 @@ final class ClusterOptions {
           "One engine for all members, or one per member: memory,lmdb,rocksdb starts three"
               + " members")
   void engines(String text) {
-    Set<String> known = Program.engineNames();
+    Set<String> known = ProgramInfo.engineNames();
     engines = List.of(text.split(",", -1));
     for (String engine : engines) {
       if (!known.contains(engine)) {
@@ -78,7 +78,7 @@ final class ClusterOptions {
       description =
           "Offset added to every port, from 0 to " + LocalCluster.MAX_PORT_OFFSET + " (default: 0)")
   void portOffset(String text) {
-    portOffset = (int) Values.number("port-offset", text, 0, LocalCluster.MAX_PORT_OFFSET);
+    portOffset = (int) OptionValues.number("port-offset", text, 0, LocalCluster.MAX_PORT_OFFSET);
   }
 
   /** Stores the arguments after {@code --} as server flags, and returns those before it. */
@@ -99,21 +99,23 @@ final class ClusterOptions {
    * @param defaultEngines assigned to the members round-robin, unless the options specify engines
    */
   LocalCluster cluster(Path directory, List<String> defaultEngines) {
-    refuseExtra(arguments, 0);
+    rejectExtraArguments(arguments, 0);
     int size = givenSize() == 0 ? DEFAULT_MEMBERS : givenSize();
-    List<String> inTurn = namesEngines() ? engines : defaultEngines;
-    List<String> ofEachMember =
-        IntStream.range(0, size).mapToObj(i -> inTurn.get(i % inTurn.size())).toList();
-    return new LocalCluster(directory, ofEachMember, portOffset == null ? 0 : portOffset, flags);
+    List<String> rotation = specifiesEngines() ? engines : defaultEngines;
+    List<String> memberEngines =
+        IntStream.range(0, size).mapToObj(i -> rotation.get(i % rotation.size())).toList();
+    return new LocalCluster(directory, memberEngines, portOffset == null ? 0 : portOffset, flags);
   }
 
-  boolean namesEngines() {
+  boolean specifiesEngines() {
     return !engines.isEmpty();
   }
 
   /** Returns the engine that the options specify for a member, or else its current engine. */
   String engineOf(LocalMember member) {
-    return namesEngines() ? engines.get((member.number() - 1) % engines.size()) : member.engine();
+    return specifiesEngines()
+        ? engines.get((member.number() - 1) % engines.size())
+        : member.engine();
   }
 
   /**
@@ -124,7 +126,7 @@ final class ClusterOptions {
   }
 
   /** Rejects extra arguments with exit code 1, as the server does. picocli would exit with 2. */
-  static void refuseExtra(List<String> arguments, int expected) {
+  static void rejectExtraArguments(List<String> arguments, int expected) {
     if (arguments.size() > expected) {
       throw UsageException.invalid(
           ConfigException.unexpectedArgument(arguments.get(expected), /* besideLogin= */ false));
@@ -152,7 +154,7 @@ final class ClusterOptions {
    * Describes how an existing cluster's size or ports, which cannot be changed, differ from the
    * options. Returns null if they match.
    */
-  @Nullable String difference(LocalCluster existing) {
+  @Nullable String describeMismatch(LocalCluster existing) {
     if (givenSize() != 0 && givenSize() != existing.engines().size()) {
       return "of %s members (%s)"
           .formatted(existing.engines().size(), String.join(",", existing.engines()));

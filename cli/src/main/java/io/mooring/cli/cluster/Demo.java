@@ -4,7 +4,7 @@ import io.mooring.api.os.TemporaryDirectory;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.PinRegistry;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.process.Logging;
 import io.mooring.config.ConfigException;
 import io.mooring.config.NodeConfig;
@@ -34,33 +34,33 @@ import org.slf4j.LoggerFactory;
  */
 final class Demo implements AutoCloseable {
 
-  private static final long LIMIT_SECONDS = 60;
+  private static final long TIMEOUT_SECONDS = 60;
   private static final List<String> ENGINES = List.of("lmdb", "rocksdb", "memory");
 
   private final TemporaryDirectory directory;
   private final LocalCluster cluster;
-  private final Services services;
+  private final DemoServices services;
   private final List<RunningMember> nodes = new CopyOnWriteArrayList<>();
 
   /**
    * The first startup failure. It aborts the startup of the other members, which might otherwise
    * wait for a quorum that never forms.
    */
-  private final CompletableFuture<StartException> firstFailure = new CompletableFuture<>();
+  private final CompletableFuture<StartupException> firstFailure = new CompletableFuture<>();
 
   private Demo(TemporaryDirectory directory, LocalCluster cluster) {
     this.directory = directory;
     this.cluster = cluster;
-    this.services = new Services(cluster.endpoints());
+    this.services = new DemoServices(cluster.endpoints());
   }
 
   /**
    * Starts the demo, which runs until it is closed.
    *
-   * @throws StartException if a member cannot start; all resources are released first
+   * @throws StartupException if a member cannot start; all resources are released first
    */
   static Demo start(ClusterOptions options, PrintStream out) {
-    TemporaryDirectory directory = temporary();
+    TemporaryDirectory directory = createTemporaryDirectory();
     LocalCluster cluster;
     MemberConfigs configs;
     try {
@@ -68,7 +68,7 @@ final class Demo implements AutoCloseable {
       configs = MemberConfigs.of(cluster, Map.of());
       // Configure logging before Vert.x and the engines are loaded, because they log.
       configs.all().forEach(config -> Logging.install(config.logs()));
-      if (!options.namesEngines()) {
+      if (!options.specifiesEngines()) {
         List<String> usable = usableEngines(directory.path());
         cluster = cluster(options, directory.path(), usable);
         configs = MemberConfigs.of(cluster, Map.of());
@@ -102,7 +102,7 @@ final class Demo implements AutoCloseable {
             "--log-level=error",
             "--preset=registry",
             "--auto-compaction-retention=10m",
-            Databases.FLAG);
+            DemoDatabases.FLAG);
     return wanted.withFlags(Stream.concat(own, wanted.flags().stream()).toList());
   }
 
@@ -119,7 +119,7 @@ final class Demo implements AutoCloseable {
         LoggerFactory.getLogger(Demo.class)
             .info("continuing without the {} engine: {}", name, e.getMessage());
       } catch (IOException e) {
-        throw new StartException("demo: " + directory + ": " + e.getMessage());
+        throw new StartupException("demo: " + directory + ": " + e.getMessage());
       }
     }
     return usable;
@@ -130,17 +130,20 @@ final class Demo implements AutoCloseable {
   public void close() {
     services.close();
     List<CompletableFuture<Void>> closing =
-        nodes.stream().map(node -> CompletableFuture.runAsync(node::close, Demo::thread)).toList();
+        nodes.stream()
+            .map(node -> CompletableFuture.runAsync(node::close, Demo::runOnNewThread))
+            .toList();
     nodes.clear();
-    closing.forEach(Demo::get);
+    closing.forEach(Demo::await);
     delete(directory);
   }
 
   private void run(MemberConfigs configs, PrintStream out) {
-    get(
+    await(
         CompletableFuture.allOf(
             configs.all().stream()
-                .map(config -> CompletableFuture.runAsync(() -> start(config), Demo::thread))
+                .map(
+                    config -> CompletableFuture.runAsync(() -> start(config), Demo::runOnNewThread))
                 .toArray(CompletableFuture<?>[]::new)));
     if (firstFailure.isDone()) {
       throw firstFailure.join();
@@ -159,7 +162,7 @@ final class Demo implements AutoCloseable {
     out.println();
     out.println("To use etcdctl in this shell:");
     out.println();
-    out.print(cluster.shellLines());
+    out.print(cluster.etcdctlShellSetup());
     out.println();
     out.println("Press Ctrl-C to stop the cluster and delete its data.");
   }
@@ -173,22 +176,22 @@ final class Demo implements AutoCloseable {
 
   private void start(NodeConfig config) {
     try {
-      nodes.add(RunningMember.start(config, Demo::fatal, this::abortAtFailure, () -> {}));
+      nodes.add(RunningMember.start(config, Demo::fatal, this::abortOnFailure, () -> {}));
     } catch (RuntimeException e) {
       Object cause =
-          e instanceof StartException || e instanceof ConfigException ? e.getMessage() : e;
-      firstFailure.complete(new StartException("demo: " + config.name() + ": " + cause));
+          e instanceof StartupException || e instanceof ConfigException ? e.getMessage() : e;
+      firstFailure.complete(new StartupException("demo: " + config.name() + ": " + cause));
     }
   }
 
-  private void abortAtFailure(Runnable abort) {
+  private void abortOnFailure(Runnable abort) {
     CompletableFuture<Void> unused = firstFailure.thenRun(abort);
   }
 
   /**
    * Runs a task on a new thread, because members wait for each other during startup and shutdown.
    */
-  private static void thread(Runnable task) {
+  private static void runOnNewThread(Runnable task) {
     new Thread(task, "demo").start();
   }
 
@@ -202,11 +205,11 @@ final class Demo implements AutoCloseable {
     }
   }
 
-  private static TemporaryDirectory temporary() {
+  private static TemporaryDirectory createTemporaryDirectory() {
     try {
       return TemporaryDirectory.create("mooring-demo");
     } catch (IOException e) {
-      throw new StartException("demo: cannot create a temporary directory: " + e.getMessage());
+      throw new StartupException("demo: cannot create a temporary directory: " + e.getMessage());
     }
   }
 
@@ -214,23 +217,23 @@ final class Demo implements AutoCloseable {
     try {
       directory.close();
     } catch (IOException e) {
-      throw new StartException(
+      throw new StartupException(
           "demo: " + directory.path() + " could not be deleted: " + e.getMessage());
     }
   }
 
-  private static void get(CompletableFuture<?> future) {
+  private static void await(CompletableFuture<?> future) {
     try {
-      future.get(LIMIT_SECONDS, TimeUnit.SECONDS);
+      future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
-      throw e.getCause() instanceof StartException known
+      throw e.getCause() instanceof StartupException known
           ? known
-          : new StartException("demo: " + e.getCause());
+          : new StartupException("demo: " + e.getCause());
     } catch (TimeoutException e) {
-      throw new StartException("demo: timed out after " + LIMIT_SECONDS + " s");
+      throw new StartupException("demo: timed out after " + TIMEOUT_SECONDS + " s");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new StartException("demo: interrupted");
+      throw new StartupException("demo: interrupted");
     }
   }
 }

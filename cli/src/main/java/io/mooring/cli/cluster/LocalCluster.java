@@ -2,7 +2,7 @@ package io.mooring.cli.cluster;
 
 import io.mooring.base.IoReason;
 import io.mooring.base.ParseFailure;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.CommandLineParser;
 import java.io.IOException;
 import java.io.Reader;
@@ -47,11 +47,11 @@ public record LocalCluster(
   /**
    * Returns a member by its 1-based number.
    *
-   * @throws StartException if there is no such member
+   * @throws StartupException if there is no such member
    */
   LocalMember member(int number) {
     if (number > engines.size()) {
-      throw new StartException(
+      throw new StartupException(
           "cluster: there is no member %s in this %s-member cluster"
               .formatted(number, engines.size()));
     }
@@ -76,29 +76,29 @@ public record LocalCluster(
           .map(LocalCluster::load)
           .filter(cluster -> cluster.portOffset == 0 && !cluster.running().isEmpty())
           .map(LocalCluster::endpoints);
-    } catch (StartException unreadable) {
+    } catch (StartupException unreadable) {
       return Optional.empty(); // only mooring cluster needs the file, and it reports the error
     }
   }
 
   /** Returns the members whose processes are running. */
   List<LocalMember> running() {
-    return members().stream().filter(member -> MemberHandle.find(member) != null).toList();
+    return members().stream().filter(member -> PidFile.findProcess(member) != null).toList();
   }
 
   /** Returns whether enough members are running to elect a leader. */
-  boolean hasMajority() {
+  boolean hasQuorum() {
     return running().size() > engines.size() / 2;
   }
 
   /** Returns a command line that connects to this cluster. */
-  String command(String words) {
+  String clientCommand(String words) {
     boolean isDefault = portOffset == 0 && isInDefaultDirectory();
     return "mooring " + words + (isDefault ? "" : " --endpoints " + endpoints());
   }
 
   /** Returns a {@code mooring cluster} command line for this cluster. */
-  String control(String words) {
+  String clusterCommand(String words) {
     return "mooring cluster " + words + (isInDefaultDirectory() ? "" : " --dir " + quotedPath());
   }
 
@@ -116,7 +116,7 @@ public record LocalCluster(
    * Setting {@code ETCDCTL_ENDPOINTS} would not work, because etcdctl rejects the flag while the
    * variable is set.
    */
-  String shellLines() {
+  String etcdctlShellSetup() {
     return """
     export ETCDCTL_API=3; unset ETCDCTL_ENDPOINTS
     etcdctl() { case " $*" in *" --endpoints"*) ;; *) set -- --endpoints=%s "$@" ;; esac; \
@@ -162,11 +162,11 @@ public record LocalCluster(
   /**
    * Loads the cluster definition from a directory.
    *
-   * @throws StartException if the directory contains no cluster
+   * @throws StartupException if the directory contains no cluster
    */
   static LocalCluster load(Path directory) {
     if (!exists(directory)) {
-      throw new StartException(
+      throw new StartupException(
           "cluster: no cluster in " + directory + "; create one with mooring cluster start");
     }
     Properties properties = new Properties();
@@ -178,13 +178,13 @@ public record LocalCluster(
           Integer.parseInt(properties.getProperty("port-offset")),
           properties.getProperty("flags").lines().toList());
     } catch (IOException | RuntimeException e) {
-      throw new StartException(
-          "cluster: cannot read " + directory.resolve(FILE) + ": " + readFailure(e));
+      throw new StartupException(
+          "cluster: cannot read " + directory.resolve(FILE) + ": " + describeReadFailure(e));
     }
   }
 
   /** Describes why a file could not be read, without revealing its contents. */
-  static String readFailure(Exception failure) {
+  static String describeReadFailure(Exception failure) {
     return failure instanceof IOException io ? IoReason.of(io) : ParseFailure.describe(failure);
   }
 
@@ -197,16 +197,16 @@ public record LocalCluster(
    * Returns a copy in which one member uses the given engine. The member converts its store at its
    * next startup.
    *
-   * @throws StartException if a {@code --storage-engine} flag for all members would override the
+   * @throws StartupException if a {@code --storage-engine} flag for all members would override the
    *     change
    */
   LocalCluster withEngine(int number, String engine) {
     String forAll =
         CommandLineParser.parse(flags.toArray(String[]::new)).flags().get("storage-engine");
     if (forAll != null && !forAll.equals(engine) && !member(number).engine().equals(engine)) {
-      throw new StartException(
+      throw new StartupException(
           "cluster: all members have the flag --storage-engine %s; to replace the flags, run: %s"
-              .formatted(forAll, control("start") + " -- FLAGS"));
+              .formatted(forAll, clusterCommand("start") + " -- FLAGS"));
     }
     List<String> changed = new ArrayList<>(engines);
     changed.set(number - 1, engine);
@@ -230,7 +230,8 @@ public record LocalCluster(
         properties.store(out, "Local cluster managed by mooring cluster");
       }
     } catch (IOException e) {
-      throw new StartException("cluster: " + directory + ": cannot be written: " + e.getMessage());
+      throw new StartupException(
+          "cluster: " + directory + ": cannot be written: " + e.getMessage());
     }
   }
 }

@@ -17,18 +17,18 @@ record LocalMember(int number, int portOffset, String engine, Path directory) {
 
   private static final int CLIENT_PORT = 2_379;
   private static final int PEER_PORT = 2_380;
-  private static final int PORTS_APART = 10_000;
+  private static final int PORT_SPACING = 10_000;
 
   String name() {
     return NAME_PREFIX + number;
   }
 
   int clientPort() {
-    return (number == 1 ? 0 : number * PORTS_APART) + CLIENT_PORT + portOffset;
+    return (number == 1 ? 0 : number * PORT_SPACING) + CLIENT_PORT + portOffset;
   }
 
   int peerPort() {
-    return number * PORTS_APART + PEER_PORT + portOffset;
+    return number * PORT_SPACING + PEER_PORT + portOffset;
   }
 
   String clientUrl() {
@@ -47,7 +47,7 @@ record LocalMember(int number, int portOffset, String engine, Path directory) {
     return directory.resolve(name() + ".log");
   }
 
-  Path processFile() {
+  Path pidFile() {
     return directory.resolve(name() + ".pid");
   }
 }

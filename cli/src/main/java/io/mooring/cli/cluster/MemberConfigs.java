@@ -1,7 +1,7 @@
 package io.mooring.cli.cluster;
 
-import io.mooring.base.StartException;
-import io.mooring.cli.process.Program;
+import io.mooring.base.StartupException;
+import io.mooring.cli.process.ProgramInfo;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.CommandLineParser.Parsed;
 import io.mooring.config.ConfigException;
@@ -30,7 +30,7 @@ record MemberConfigs(List<NodeConfig> all) {
    * @throws ConfigException if a flag or environment variable is invalid
    */
   static MemberConfigs of(LocalCluster cluster, Map<String, String> environment) {
-    Set<String> engines = Program.engineNames();
+    Set<String> engines = ProgramInfo.engineNames();
     List<NodeConfig> all = new ArrayList<>();
     for (LocalMember member : cluster.members()) {
       Parsed parsed = CommandLineParser.parse(cluster.arguments(member).toArray(String[]::new));
@@ -42,19 +42,19 @@ record MemberConfigs(List<NodeConfig> all) {
   /**
    * Checks that a member's ports are free, so that another server is not mistaken for the member.
    *
-   * @throws StartException with the address that is in use
+   * @throws StartupException with the address that is in use
    */
   void checkPorts(LocalMember member) {
     NodeConfig config = all.get(member.number() - 1);
     try {
       ListenAddresses.checkFree(config);
-    } catch (StartException e) {
+    } catch (StartupException e) {
       String advice =
           String.valueOf(e.getMessage()).matches("listen-(client|peer)-urls.*")
               ? "; stop the process that is using the port, or create the cluster with"
                   + " --port-offset"
               : "";
-      throw new StartException(member.name() + ": " + e.getMessage() + advice);
+      throw new StartupException(member.name() + ": " + e.getMessage() + advice);
     }
   }
 

@@ -56,7 +56,7 @@ final class MemberFlags {
     new TreeMap<>(flags)
         .forEach(
             (name, shared) -> {
-              String own = ownValue(name, shared, member);
+              String own = memberValue(name, shared, member);
               if (!own.equals(shared)) {
                 overrides.add("--" + name + "=" + own);
               }
@@ -64,23 +64,23 @@ final class MemberFlags {
     return overrides;
   }
 
-  private static String ownValue(String flag, String shared, LocalMember member) {
+  private static String memberValue(String flag, String shared, LocalMember member) {
     if (flag.startsWith(LISTENER_PREFIX)) {
       return addToPorts(shared, member.number() - 1);
     }
     return switch (flag) {
       case "wal-dir" -> shared.isEmpty() ? shared : shared + "/" + member.name();
-      case "audit-log" -> ownFile(shared, member);
+      case "audit-log" -> memberFile(shared, member);
       case "log-outputs" ->
           Stream.of(shared.split(",", -1))
-              .map(output -> ownFile(output.strip(), member))
+              .map(output -> memberFile(output.strip(), member))
               .collect(Collectors.joining(","));
       default -> shared;
     };
   }
 
   /** Prefixes a file name with the member's name, as in {@code logs/infra1-audit.log}. */
-  private static String ownFile(String path, LocalMember member) {
+  private static String memberFile(String path, LocalMember member) {
     if (STREAM.matcher(path).matches()) {
       return path;
     }

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 public abstract class AdminCommand extends ClientCommand {
 
   @Override
-  protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
-    return refusal == EtcdError.PERMISSION_DENIED
+  protected @Nullable String explain(EtcdError rejection, RemoteCluster cluster) {
+    return rejection == EtcdError.PERMISSION_DENIED
         ? "permission denied: this command requires the root role (see --user)"
         : null;
   }

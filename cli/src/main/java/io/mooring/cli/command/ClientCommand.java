@@ -1,7 +1,7 @@
 package io.mooring.cli.command;
 
 import io.mooring.api.error.EtcdError;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.client.MooringException;
 import io.mooring.client.internal.StatusException;
 import io.mooring.member.bootstrap.RemoteCluster;
@@ -57,7 +57,7 @@ public abstract class ClientCommand implements Command {
    * @param cluster for additional calls, such as to list the existing names
    * @return the message, or null to use the server's text
    */
-  protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
+  protected @Nullable String explain(EtcdError rejection, RemoteCluster cluster) {
     return null;
   }
 
@@ -78,7 +78,7 @@ public abstract class ClientCommand implements Command {
 
   /** Returns the value of {@code --command-timeout}, or the given default if it is not set. */
   protected final Duration timeout(Duration otherwise) {
-    return timeout == null ? otherwise : Values.duration("command-timeout", timeout);
+    return timeout == null ? otherwise : OptionValues.duration("command-timeout", timeout);
   }
 
   /** Returns whether this command uses {@link #dialTimeout}. */
@@ -88,7 +88,9 @@ public abstract class ClientCommand implements Command {
 
   /** Returns how long to wait for a member's first response. */
   protected final Duration dialTimeout() {
-    return dialTimeout == null ? DEFAULT_TIMEOUT : Values.duration("dial-timeout", dialTimeout);
+    return dialTimeout == null
+        ? DEFAULT_TIMEOUT
+        : OptionValues.duration("dial-timeout", dialTimeout);
   }
 
   @Override
@@ -116,11 +118,11 @@ public abstract class ClientCommand implements Command {
     }
   }
 
-  private StartException failure(MooringException cause, RemoteCluster cluster) {
+  private StartupException failure(MooringException cause, RemoteCluster cluster) {
     for (EtcdError error : EtcdError.values()) {
       String text = StatusException.is(cause, error) ? explain(error, cluster) : null;
       if (text != null) {
-        return new StartException(text);
+        return new StartupException(text);
       }
     }
     return cluster.explain(cause);

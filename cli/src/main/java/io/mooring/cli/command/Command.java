@@ -1,12 +1,13 @@
 package io.mooring.cli.command;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import java.util.List;
 import picocli.CommandLine;
 
 /**
  * A command such as {@code mooring health}. The class declares its name, arguments and help text
- * with picocli annotations. {@link Parser} creates and populates a new instance for each run.
+ * with picocli annotations. {@link CommandParser} creates and populates a new instance for each
+ * run.
  */
 public interface Command {
 
@@ -21,7 +22,7 @@ public interface Command {
    *
    * @return the exit code, or {@link #RUNNING}
    * @throws UsageException if an argument is invalid
-   * @throws StartException if the command fails, in which case the exit code is 1
+   * @throws StartupException if the command fails, in which case the exit code is 1
    */
   int run(Invocation invocation);
 

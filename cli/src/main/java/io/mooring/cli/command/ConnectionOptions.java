@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
         "The connection options match etcdctl's and can also be set with its environment"
             + " variables, such as ETCDCTL_ENDPOINTS and ETCDCTL_PASSWORD. They may come before"
             + " the command.")
-public final class ConnectionOptions extends LoginOptions {
+public final class ConnectionOptions extends CredentialOptions {
 
   private static final Duration JOB_TIMEOUT = Duration.ofSeconds(30);
 
@@ -35,7 +35,7 @@ public final class ConnectionOptions extends LoginOptions {
   public RemoteCluster open(Invocation invocation, Duration timeout) {
     RemoteCluster cluster = new RemoteCluster(completeValues(invocation), timeout);
     noteIgnoredTls(invocation, cluster.tls());
-    if (hasPasswordFlag() && cluster.login() == null) {
+    if (hasPasswordFlag() && cluster.authenticateRequest() == null) {
       invocation.noteIgnored("--password", "--user is not set");
     }
     return cluster;
@@ -49,7 +49,7 @@ public final class ConnectionOptions extends LoginOptions {
   }
 
   private Map<String, String> completeValues(Invocation invocation) {
-    invocation.host().silenceLog();
+    invocation.host().disableLogging();
     Map<String, String> values = valuesWithPassword(invocation);
     values.computeIfAbsent("endpoints", name -> invocation.host().defaultEndpoints().orElse(null));
 

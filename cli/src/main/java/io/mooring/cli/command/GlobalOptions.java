@@ -67,7 +67,7 @@ public final class GlobalOptions {
   }
 
   /** Returns a member's arguments with {@code start}, if present, moved to the front. */
-  public static List<String> startFirst(List<String> words) {
+  public static List<String> moveStartToFront(List<String> words) {
     List<String> moved = new ArrayList<>(words);
     int at = skip(words);
     if (at < words.size() && words.get(at).equals("start")) {

@@ -3,7 +3,7 @@ package io.mooring.cli.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.error.EtcdError;
-import io.mooring.config.Nearest;
+import io.mooring.config.Suggestions;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class Hints {
     if (names.isEmpty()) {
       return "";
     }
-    String nearest = Nearest.hint(name, names, "");
+    String nearest = Suggestions.hint(name, names, "");
     if (names.size() == 1) {
       return nearest.isEmpty() ? "; available: " + names.get(0) : nearest;
     }

@@ -39,7 +39,7 @@ public record Invocation(
   }
 
   /** Warns about each misspelled member setting, which the command ignores. */
-  public void warnOfUnknownSettings(NodeConfig config) {
+  public void warnAboutUnknownSettings(NodeConfig config) {
     for (UnknownSetting setting : config.unknownSettings()) {
       err.println("mooring: " + SafeText.message(setting.warning()));
     }
@@ -57,7 +57,7 @@ public record Invocation(
     default void onTerminationSignal(Consumer<String> handler) {}
 
     /** Disables logging. Must be called before any library is used. */
-    default void silenceLog() {}
+    default void disableLogging() {}
 
     /** Returns the endpoints to use if none are specified, or empty to use the built-in default. */
     default Optional<String> defaultEndpoints() {
@@ -65,7 +65,7 @@ public record Invocation(
     }
 
     /** Returns whether standard input is a terminal. */
-    default boolean readsTerminal() {
+    default boolean isStdinTerminal() {
       return false;
     }
 
@@ -75,7 +75,7 @@ public record Invocation(
     }
 
     /** Returns whether standard output is a terminal. */
-    default boolean writesTerminal() {
+    default boolean isStdoutTerminal() {
       return false;
     }
   }

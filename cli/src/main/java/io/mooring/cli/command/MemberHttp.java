@@ -26,12 +26,12 @@ public final class MemberHttp {
   private static final int CONNECT_TIMEOUT_MS = 3_000;
 
   /** An HTTP response. {@code body} is empty unless the response body is a JSON object. */
-  public record Answer(int status, JsonObject body) {}
+  public record Response(int status, JsonObject body) {}
 
   private MemberHttp() {}
 
   /** Sends a GET, or a POST if there is a body. */
-  public static Answer send(HttpURLConnection request, @Nullable JsonObject body)
+  public static Response send(HttpURLConnection request, @Nullable JsonObject body)
       throws IOException {
     return read(write(request, body));
   }
@@ -60,7 +60,7 @@ public final class MemberHttp {
       }
       try {
         HttpURLConnection response = write(open(cluster, url + path, timeoutMs), body);
-        AuthenticateRequest login = cluster.login();
+        AuthenticateRequest login = cluster.authenticateRequest();
         if (response.getResponseCode() == HttpURLConnection.HTTP_UNAUTHORIZED && login != null) {
           var unused = read(response); // frees the connection for the retry
           response = open(cluster, url + path, timeoutMs);
@@ -98,17 +98,17 @@ public final class MemberHttp {
   }
 
   /** Reads the whole response to a request that has been sent. */
-  public static Answer read(HttpURLConnection request) throws IOException {
+  public static Response read(HttpURLConnection request) throws IOException {
     int status = request.getResponseCode();
     try (InputStream in =
         status < HttpURLConnection.HTTP_BAD_REQUEST
             ? request.getInputStream()
             : request.getErrorStream()) {
-      return new Answer(
+      return new Response(
           status,
           in == null ? new JsonObject() : new JsonObject(Buffer.buffer(in.readNBytes(MAX_BYTES))));
     } catch (DecodeException e) {
-      return new Answer(status, new JsonObject());
+      return new Response(status, new JsonObject());
     }
   }
 

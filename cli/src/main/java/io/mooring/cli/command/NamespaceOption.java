@@ -20,12 +20,12 @@ public final class NamespaceOption {
 
   /** Returns the namespace, or throws {@link UsageException} if its name is invalid. */
   public Namespace get() {
-    return name == null ? Namespace.DEFAULT : Values.namespace(name);
+    return name == null ? Namespace.DEFAULT : OptionValues.namespace(name);
   }
 
   /** Maps a namespace-relative key to its stored key, or throws {@link UsageException}. */
   public Bytes key(String key) {
-    Bytes bytes = Values.bytes("KEY", key);
+    Bytes bytes = OptionValues.bytes("KEY", key);
     if (key.isEmpty()) {
       throw UsageException.invalid("the key is empty");
     }

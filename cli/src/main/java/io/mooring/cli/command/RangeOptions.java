@@ -91,14 +91,14 @@ public final class RangeOptions {
       if ((end == null ? 0 : 1) + (prefix ? 1 : 0) + (fromKey ? 1 : 0) > 1) {
         throw UsageException.syntax("RANGE_END, --prefix and --from-key are mutually exclusive");
       }
-      Bytes first = Values.bytes("KEY", key);
+      Bytes first = OptionValues.bytes("KEY", key);
       try {
         if (fromKey || isEmptyPrefix(key)) {
           return KeyRange.from(first);
         }
         if (end != null && !end.isEmpty()) {
           Bytes start = key.isEmpty() ? KeyRange.all().start() : first;
-          return KeyRange.between(start, Values.bytes("RANGE_END", end));
+          return KeyRange.between(start, OptionValues.bytes("RANGE_END", end));
         }
         return prefix ? KeyRange.prefix(first) : KeyRange.key(first);
       } catch (IllegalArgumentException e) {

@@ -63,7 +63,8 @@ public class TlsOptions {
     put(values, "key", key, variables);
     put(values, ClientTls.SKIP_VERIFY, skipVerify, environment);
     values.computeIfPresent(
-        ClientTls.SKIP_VERIFY, (name, text) -> String.valueOf(Values.isOn(name, text)));
+        ClientTls.SKIP_VERIFY,
+        (name, text) -> String.valueOf(OptionValues.parseBoolean(name, text)));
     return values;
   }
 

@@ -63,15 +63,15 @@ import picocli.CommandLine.Option;
 public final class ImportCommand implements Command {
 
   /** The message printed on the first signal. */
-  public static final String SWITCHING =
+  public static final String CUTOVER_MESSAGE =
       "cutting over as soon as the target has caught up; all clients of the source must be"
           + " stopped. Press Ctrl-C again to abort";
 
   /** The exit code after a second signal, which matches a shell's exit code after Ctrl-C. */
-  private static final int GIVEN_UP = 130;
+  private static final int EXIT_ABORTED = 130;
 
   /** The advice to print when replication to the target cannot continue. */
-  static final String BEGIN_AGAIN = "Start over with a new backup";
+  static final String START_OVER = "Start over with a new backup";
 
   private static final long RETRY_MS = 500;
 
@@ -122,27 +122,27 @@ public final class ImportCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    AtomicBoolean switching = new AtomicBoolean();
+    AtomicBoolean cutoverRequested = new AtomicBoolean();
     invocation
         .host()
         .onStopSignal(
             () -> {
-              if (switching.getAndSet(true)) {
-                Runtime.getRuntime().halt(GIVEN_UP);
+              if (cutoverRequested.getAndSet(true)) {
+                Runtime.getRuntime().halt(EXIT_ABORTED);
               }
-              invocation.out().println(SWITCHING);
+              invocation.out().println(CUTOVER_MESSAGE);
             });
     Map<String, String> options = sourceOptions.values(invocation.environment());
     try (RemoteCluster source = sourceOptions.open(invocation);
         RemoteCluster target =
             new RemoteCluster(targetOptions(options), source.transport().timeout())) {
       TlsOptions.noteIgnoredTls(invocation, target.tls(), targetOptions(Map.of()), "--to-");
-      if (password != null && target.login() == null) {
+      if (password != null && target.authenticateRequest() == null) {
         invocation.noteIgnored("--to-password", "neither --to-user nor --user is set");
       }
       // Fail fast on a wrong address or option. From here on, source outages are tolerated.
-      StoreFollower.newestRevision(source);
-      follow(source, target, switching::get, invocation.out());
+      StoreReplicator.currentRevision(source);
+      replicate(source, target, cutoverRequested::get, invocation.out());
       return 0;
     }
   }
@@ -168,15 +168,18 @@ public final class ImportCommand implements Command {
    * Replicates the source until the cutover. Reconnects after each interruption, and prints each
    * distinct reason once per interruption.
    */
-  private static void follow(
-      RemoteCluster source, RemoteCluster target, BooleanSupplier switching, PrintStream out) {
-    StoreFollower follower = new StoreFollower(source, target, out);
+  private static void replicate(
+      RemoteCluster source,
+      RemoteCluster target,
+      BooleanSupplier cutoverRequested,
+      PrintStream out) {
+    StoreReplicator replicator = new StoreReplicator(source, target, out);
     Set<String> reasons = new HashSet<>();
     while (true) {
       try {
-        follower.connect();
+        replicator.connect();
         reasons.clear();
-        follower.follow(switching);
+        replicator.replicate(cutoverRequested);
         return;
       } catch (UnavailableException e) {
         if (reasons.add(String.valueOf(e.getMessage()))) {

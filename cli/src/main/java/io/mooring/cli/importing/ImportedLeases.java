@@ -5,10 +5,10 @@ import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveResponse;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.client.MooringException;
 import io.mooring.client.internal.Rpc;
-import io.mooring.client.internal.Stream;
+import io.mooring.client.internal.StreamingCall;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.List;
 import java.util.Locale;
@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
 final class ImportedLeases {
 
   private static final long RENEWAL_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(300);
-  private static final long ROUND_LIMIT_SECONDS = 3;
+  private static final long ROUND_TIMEOUT_SECONDS = 3;
 
   /**
    * The TTL for a lease that is already gone from the source while its keys are still being
    * replayed.
    */
-  private static final long ENDED_TTL_SECONDS = 60;
+  private static final long FALLBACK_TTL_SECONDS = 60;
 
   private final RemoteCluster source;
   private final RemoteCluster target;
@@ -49,16 +49,16 @@ final class ImportedLeases {
   ImportedLeases(RemoteCluster source, RemoteCluster target) {
     this.source = source;
     this.target = target;
-    renewLater();
+    scheduleRenewal();
   }
 
   /**
    * Starts renewing the target's existing leases. Called after each connection to the target.
    *
-   * @throws StartException if a lease has expired in the meantime
+   * @throws StartupException if a lease has expired in the meantime
    */
   void resume() {
-    check();
+    checkNoneExpired();
     Set<Long> found = ids(target);
     for (long id : renewAtNs.keySet()) {
       if (!found.contains(id)) {
@@ -69,7 +69,7 @@ final class ImportedLeases {
   }
 
   /** Schedules the next renewal round. The rounds stop when the target's client is closed. */
-  private void renewLater() {
+  private void scheduleRenewal() {
     target.transport().schedule(RENEWAL_CHECK_NS, this::renew);
   }
 
@@ -82,7 +82,7 @@ final class ImportedLeases {
             .map(Map.Entry::getKey)
             .toList();
     if (due.isEmpty()) {
-      renewLater();
+      scheduleRenewal();
       return;
     }
     Round round = new Round(due.size());
@@ -91,28 +91,28 @@ final class ImportedLeases {
     var unused =
         round
             .ended
-            .completeOnTimeout(false, ROUND_LIMIT_SECONDS, TimeUnit.SECONDS)
+            .completeOnTimeout(false, ROUND_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .thenRun(
                 () -> {
                   stream.cancel();
-                  renewLater();
+                  scheduleRenewal();
                 });
   }
 
   /** Receives the responses for one renewal round, on the client's event loop. */
-  private final class Round implements Stream.Observer<LeaseKeepAliveResponse> {
+  private final class Round implements StreamingCall.Observer<LeaseKeepAliveResponse> {
 
     final CompletableFuture<Boolean> ended = new CompletableFuture<>();
-    private int unanswered;
+    private int pending;
 
     Round(int renewals) {
-      unanswered = renewals;
+      pending = renewals;
     }
 
     @Override
     public void onMessage(LeaseKeepAliveResponse response) {
-      renewed(response);
-      if (--unanswered == 0) {
+      onRenewed(response);
+      if (--pending == 0) {
         ended.complete(true);
       }
     }
@@ -123,7 +123,7 @@ final class ImportedLeases {
     }
   }
 
-  private void renewed(LeaseKeepAliveResponse response) {
+  private void onRenewed(LeaseKeepAliveResponse response) {
     long id = response.getID();
     if (response.getTTL() > 0) {
       // Renew three times per TTL, so that one late renewal does no harm.
@@ -137,34 +137,34 @@ final class ImportedLeases {
   /**
    * Checks that no lease has expired on the target.
    *
-   * @throws StartException with the ID of the expired lease
+   * @throws StartupException with the ID of the expired lease
    */
-  void check() {
+  void checkNoneExpired() {
     Long id = expired;
     if (id != null) {
       throw expired(id);
     }
   }
 
-  private static StartException expired(long id) {
-    return new StartException(
+  private static StartupException expired(long id) {
+    return new StartupException(
         String.format(
             Locale.ROOT,
             "lease %x expired on the target because it was not renewed in time. %s",
             id,
-            ImportCommand.BEGIN_AGAIN));
+            ImportCommand.START_OVER));
   }
 
   /**
    * Ensures that the target has the lease of a key that is about to be written. 0 means no lease.
    */
-  void need(long id) {
+  void ensureGranted(long id) {
     if (id != 0 && !renewAtNs.containsKey(id)) {
       long ttl = timeToLive(source, id, false).getGrantedTTL();
       LeaseGrantRequest grant =
           LeaseGrantRequest.newBuilder()
               .setID(id)
-              .setTTL(ttl > 0 ? ttl : ENDED_TTL_SECONDS)
+              .setTTL(ttl > 0 ? ttl : FALLBACK_TTL_SECONDS)
               .build();
       target.call(Rpc.LEASE_GRANT, grant);
       renewAtNs.put(id, System.nanoTime());
@@ -172,9 +172,9 @@ final class ImportedLeases {
   }
 
   /** Grants and revokes leases on the target to match the source. */
-  void match() {
+  void reconcile() {
     Set<Long> wanted = ids(source);
-    wanted.forEach(this::need);
+    wanted.forEach(this::ensureGranted);
     for (long id : List.copyOf(renewAtNs.keySet())) {
       // Keep a lease that still has keys, because their deletions may not have been replayed yet.
       if (!wanted.contains(id) && timeToLive(target, id, true).getKeysCount() == 0) {

@@ -61,7 +61,7 @@ final class RevisionRequest {
    * Returns whether a revision consists only of deletes in ascending key order, like a range
    * delete. If the range contains no other keys, one much smaller request has the same effect.
    */
-  static boolean deletesInOrder(List<Event> events) {
+  static boolean looksLikeRangeDelete(List<Event> events) {
     for (int i = 0; i < events.size(); i++) {
       if (!isDelete(events.get(i)) || (i > 0 && !ascending(events.get(i - 1), events.get(i)))) {
         return false;

@@ -3,7 +3,7 @@ package io.mooring.cli.importing;
 import com.google.protobuf.UnsafeByteOperations;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.api.mvccpb.KeyValue;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.client.KeyRange;
 import io.mooring.client.MooringException;
 import io.mooring.client.Watch;
@@ -32,7 +32,7 @@ final class RevisionWatch implements AutoCloseable {
    * The maximum number of unread updates. Beyond that, the listener blocks and the client applies
    * backpressure.
    */
-  private static final int AHEAD = 16;
+  private static final int MAX_UNREAD_UPDATES = 16;
 
   /**
    * All changes in one revision.
@@ -48,7 +48,7 @@ final class RevisionWatch implements AutoCloseable {
   private record Received(List<WatchEvent> events, @Nullable MooringException error) {}
 
   private final BlockingQueue<Received> received = new LinkedBlockingQueue<>();
-  private final Semaphore capacity = new Semaphore(AHEAD);
+  private final Semaphore capacity = new Semaphore(MAX_UNREAD_UPDATES);
   private final Queue<WatchEvent> unread = new ArrayDeque<>();
   private final RemoteCluster source;
   private final Watcher watcher;
@@ -80,7 +80,7 @@ final class RevisionWatch implements AutoCloseable {
    * Returns the next revision, or null if none arrives within the time limit.
    *
    * @throws RemoteCluster.UnavailableException if the watch has ended but can be reopened
-   * @throws StartException if the next revision has been compacted, or the user may not read it
+   * @throws StartupException if the next revision has been compacted, or the user may not read it
    */
   @Nullable Revision next(long limitMs) {
     if (unread.isEmpty()) {
@@ -92,7 +92,7 @@ final class RevisionWatch implements AutoCloseable {
     long number = unread.element().revision();
     List<Event> events = new ArrayList<>();
     while (!unread.isEmpty() && unread.element().revision() == number) {
-      events.add(message(unread.remove()));
+      events.add(toProto(unread.remove()));
     }
     return new Revision(number, events);
   }
@@ -102,23 +102,23 @@ final class RevisionWatch implements AutoCloseable {
     try {
       next = received.poll(limitMs, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
-      throw new StartException("interrupted");
+      throw new StartupException("interrupted");
     }
     if (next == null) {
       return;
     }
     if (next.error != null) {
       throw next.error.reason() == MooringException.Reason.COMPACTED
-          ? new StartException(
+          ? new StartupException(
               "the source has compacted revisions that were not imported yet (%s). %s"
-                  .formatted(next.error.getMessage(), ImportCommand.BEGIN_AGAIN))
+                  .formatted(next.error.getMessage(), ImportCommand.START_OVER))
           : source.explain(next.error);
     }
     unread.addAll(next.events);
     capacity.release();
   }
 
-  private static Event message(WatchEvent event) {
+  private static Event toProto(WatchEvent event) {
     KeyValue.Builder change =
         KeyValue.newBuilder()
             .setKey(UnsafeByteOperations.unsafeWrap(event.key().toArray()))
@@ -135,6 +135,6 @@ final class RevisionWatch implements AutoCloseable {
   @Override
   public void close() {
     watcher.close();
-    capacity.release(AHEAD); // unblocks a listener call that is in progress
+    capacity.release(MAX_UNREAD_UPDATES); // unblocks a listener call that is in progress
   }
 }

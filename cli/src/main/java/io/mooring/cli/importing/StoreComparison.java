@@ -5,7 +5,7 @@ import io.mooring.api.etcdserverpb.AuthStatusResponse;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.HashKVRequest;
 import io.mooring.api.etcdserverpb.HashKVResponse;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.client.internal.Rpc;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.member.bootstrap.RemoteCluster.UnavailableException;
@@ -16,7 +16,7 @@ import java.util.Locale;
 final class StoreComparison {
 
   /** The timeout for calls that read the entire store. */
-  private static final Duration HASH_LIMIT = Duration.ofMinutes(30);
+  private static final Duration HASH_TIMEOUT = Duration.ofMinutes(30);
 
   private final RemoteCluster source;
   private final RemoteCluster target;
@@ -32,7 +32,7 @@ final class StoreComparison {
    *
    * @param at the last revision to compare, which both stores must have reached
    * @return the hash, which is the same for both stores
-   * @throws StartException if the stores differ
+   * @throws StartupException if the stores differ
    */
   String check(long at) {
     HashKVResponse wanted = hash(source, at);
@@ -43,18 +43,18 @@ final class StoreComparison {
               .setRevision(wanted.getCompactRevision())
               .setPhysical(true)
               .build();
-      target.call(Rpc.COMPACT, compaction, HASH_LIMIT);
+      target.call(Rpc.COMPACT, compaction, HASH_TIMEOUT);
       wanted = hash(source, at);
       found = hash(target, at);
     }
     if (found.getCompactRevision() > wanted.getCompactRevision()) {
-      throw new StartException(
+      throw new StartupException(
           ("cannot compare the stores: the target is compacted at revision %s and the source"
                   + " at %s. Compact the source to the same revision, then run this command again")
               .formatted(found.getCompactRevision(), wanted.getCompactRevision()));
     }
     if (found.getHash() != wanted.getHash()) {
-      throw new StartException(
+      throw new StartupException(
           String.format(
               Locale.ROOT,
               "the stores differ at revision %d: HashKV is %08x on the source and %08x on the"
@@ -63,7 +63,7 @@ final class StoreComparison {
               at,
               wanted.getHash(),
               found.getHash(),
-              ImportCommand.BEGIN_AGAIN));
+              ImportCommand.START_OVER));
     }
     return String.format(Locale.ROOT, "%08x", found.getHash());
   }
@@ -71,13 +71,13 @@ final class StoreComparison {
   private static HashKVResponse hash(RemoteCluster member, long at) {
     HashKVRequest request = HashKVRequest.newBuilder().setRevision(at).build();
     try {
-      return member.call(Rpc.HASH_KV, request, HASH_LIMIT);
+      return member.call(Rpc.HASH_KV, request, HASH_TIMEOUT);
     } catch (UnavailableException e) {
       throw e;
-    } catch (StartException e) {
-      throw new StartException(
+    } catch (StartupException e) {
+      throw new StartupException(
           "cannot compare the stores at revision %s: %s. Was that revision compacted? %s"
-              .formatted(at, e.getMessage(), ImportCommand.BEGIN_AGAIN));
+              .formatted(at, e.getMessage(), ImportCommand.START_OVER));
     }
   }
 
@@ -85,23 +85,23 @@ final class StoreComparison {
    * Compares the auth state, which is not replicated. Returns advice for the operator, or an empty
    * string if it matches.
    */
-  String adviceOnUsers() {
+  String compareAuthState() {
     try {
-      AuthStatusResponse before = users(source);
-      AuthStatusResponse after = users(target);
+      AuthStatusResponse before = authStatus(source);
+      AuthStatusResponse after = authStatus(target);
       return before.getEnabled() == after.getEnabled()
               && before.getAuthRevision() == after.getAuthRevision()
           ? ""
           : ("users or roles have changed since the backup (auth revision %s on the source, %s"
                   + " on the target); apply the same changes to the target")
               .formatted(before.getAuthRevision(), after.getAuthRevision());
-    } catch (StartException e) {
+    } catch (StartupException e) {
       // etcd supports this call only since 3.5.
       return "users and roles were not compared: " + e.getMessage();
     }
   }
 
-  private static AuthStatusResponse users(RemoteCluster member) {
+  private static AuthStatusResponse authStatus(RemoteCluster member) {
     return member.call(Rpc.AUTH_STATUS, AuthStatusRequest.getDefaultInstance());
   }
 }

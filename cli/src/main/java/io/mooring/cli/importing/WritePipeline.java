@@ -44,7 +44,7 @@ final class WritePipeline {
   private final RemoteCluster target;
   private final Deque<Write> writes = new ArrayDeque<>();
 
-  private record Write(Event change, TxnRequest request, CompletableFuture<TxnResponse> answer) {}
+  private record Write(Event change, TxnRequest request, CompletableFuture<TxnResponse> respond) {}
 
   WritePipeline(RemoteCluster target) {
     this.target = target;
@@ -78,7 +78,7 @@ final class WritePipeline {
    * them.
    */
   void clear() {
-    writes.forEach(write -> target.await(write.answer.handle((answer, failure) -> true)));
+    writes.forEach(write -> target.await(write.respond.handle((respond, failure) -> true)));
     writes.clear();
   }
 
@@ -98,16 +98,16 @@ final class WritePipeline {
    */
   long confirm() {
     Write oldest = writes.element();
-    TxnResponse answer = target.await(oldest.answer);
-    if (!answer.getSucceeded()) {
-      answer = target.call(Rpc.TXN, oldest.request);
+    TxnResponse respond = target.await(oldest.respond);
+    if (!respond.getSucceeded()) {
+      respond = target.call(Rpc.TXN, oldest.request);
     }
-    if (!answer.getSucceeded()) {
+    if (!respond.getSucceeded()) {
       throw new UnavailableException(
-          "the target has changed: it is at revision " + answer.getHeader().getRevision());
+          "the target has changed: it is at revision " + respond.getHeader().getRevision());
     }
     writes.remove();
-    return answer.getHeader().getRevision();
+    return respond.getHeader().getRevision();
   }
 
   /**
@@ -120,16 +120,17 @@ final class WritePipeline {
     TxnRequest.Builder request = TxnRequest.newBuilder();
     if (before != null) {
       KeyValue last = before.getKv();
-      request.addCompare(modified(last.getKey(), CompareResult.EQUAL, last.getModRevision()));
+      request.addCompare(
+          compareModRevision(last.getKey(), CompareResult.EQUAL, last.getModRevision()));
     }
     return request
-        .addCompare(modified(made.getKey(), CompareResult.LESS, made.getModRevision()))
+        .addCompare(compareModRevision(made.getKey(), CompareResult.LESS, made.getModRevision()))
         .addSuccess(RevisionRequest.operation(change))
         .build();
   }
 
   /** Returns a comparison of a key's mod revision, which is 0 if the key does not exist. */
-  private static Compare modified(ByteString key, CompareResult result, long revision) {
+  private static Compare compareModRevision(ByteString key, CompareResult result, long revision) {
     return Compare.newBuilder()
         .setKey(key)
         .setTarget(CompareTarget.MOD)

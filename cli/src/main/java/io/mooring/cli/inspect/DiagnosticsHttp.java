@@ -2,7 +2,7 @@ package io.mooring.cli.inspect;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.MemberHttp;
 import io.mooring.cli.command.SafeText;
@@ -27,7 +27,7 @@ final class DiagnosticsHttp {
    * Returns a route's result. The response has one JSON object per line: any number of {@code
    * progress} reports, followed by the result or an {@code error}.
    *
-   * @throws StartException if the request fails
+   * @throws StartupException if the request fails
    */
   static JsonObject call(
       RemoteCluster cluster,
@@ -45,11 +45,11 @@ final class DiagnosticsHttp {
               cluster.transport().timeout(),
               url -> invocation.printError(url + " did not respond"));
       if (response.getResponseCode() != HttpURLConnection.HTTP_OK) {
-        throw new StartException(reason(MemberHttp.read(response), cluster));
+        throw new StartupException(reason(MemberHttp.read(response), cluster));
       }
     } catch (IOException e) {
       String endpoints = String.join(", ", cluster.endpoints());
-      throw new StartException("no member is reachable at " + endpoints + ": " + e.getMessage());
+      throw new StartupException("no member is reachable at " + endpoints + ": " + e.getMessage());
     }
     try (BufferedReader lines =
         new BufferedReader(new InputStreamReader(response.getInputStream(), UTF_8))) {
@@ -58,23 +58,24 @@ final class DiagnosticsHttp {
         if (object.getValue("progress") instanceof JsonObject progress) {
           onProgress.accept(progress);
         } else if (object.getValue("error") instanceof JsonObject error) {
-          throw new StartException(message(error.getString("message")));
+          throw new StartupException(message(error.getString("message")));
         } else {
           return object;
         }
       }
       throw new IOException("the response ended early");
     } catch (DecodeException e) {
-      throw new StartException(UNSUPPORTED);
+      throw new StartupException(UNSUPPORTED);
     } catch (IOException e) {
-      throw new StartException(
+      throw new StartupException(
           response.getURL().getAuthority() + " stopped responding: " + e.getMessage());
     }
   }
 
-  private static String reason(MemberHttp.Answer error, RemoteCluster cluster) {
+  private static String reason(MemberHttp.Response error, RemoteCluster cluster) {
     String message = error.body().getValue("message") instanceof String text ? text : "";
-    if (error.status() == HttpURLConnection.HTTP_UNAUTHORIZED && cluster.login() == null) {
+    if (error.status() == HttpURLConnection.HTTP_UNAUTHORIZED
+        && cluster.authenticateRequest() == null) {
       return "this command requires --user and a password; it does not accept client certificates"
           + " as credentials";
     }

@@ -2,10 +2,10 @@ package io.mooring.cli.inspect;
 
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.MemberText;
+import io.mooring.cli.command.MemberFormat;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.Table;
-import io.mooring.cli.command.Values;
+import io.mooring.cli.command.TextTable;
 import io.mooring.client.Bytes;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonArray;
@@ -51,10 +51,10 @@ public final class DuCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    Bytes parent = Values.bytes("PREFIX", prefix);
+    Bytes parent = OptionValues.bytes("PREFIX", prefix);
     JsonObject query =
         JsonObject.of("prefix", Base64.getEncoder().encodeToString(parent.toArray()))
-            .put("limit", Values.number("limit", limit, 1, 1000));
+            .put("limit", OptionValues.number("limit", limit, 1, 1000));
     JsonObject result;
     try (Progress progress = new Progress(invocation)) {
       result = DiagnosticsHttp.call(cluster, invocation, "usage", query, progress);
@@ -64,7 +64,7 @@ public final class DuCommand extends ClientCommand {
           "the store was compacted during the scan, so the history sizes may be too large");
     }
 
-    Table table = new Table("PREFIX OR KEY", "KEYS", "LIVE", "HISTORY");
+    TextTable table = new TextTable("PREFIX OR KEY", "KEYS", "LIVE", "HISTORY");
     JsonObject total = result.getJsonObject("total");
     JsonObject others = total.copy();
     JsonArray children = result.getJsonArray("children");
@@ -100,8 +100,8 @@ public final class DuCommand extends ClientCommand {
     return List.of(
         name,
         Long.toString(usage.getLong("keys")),
-        MemberText.scaledSize(usage.getLong("live_bytes")),
-        MemberText.scaledSize(usage.getLong("history_bytes")));
+        MemberFormat.scaledSize(usage.getLong("live_bytes")),
+        MemberFormat.scaledSize(usage.getLong("history_bytes")));
   }
 
   /** Prints progress to standard error once per second; on a terminal, it overwrites one line. */
@@ -132,8 +132,8 @@ public final class DuCommand extends ClientCommand {
               .formatted(
                   progress.getString("scanning"),
                   progress.getLong("percent"),
-                  MemberText.scaledSize(progress.getLong("bytes")));
-      if (invocation.host().writesTerminal()) {
+                  MemberFormat.scaledSize(progress.getLong("bytes")));
+      if (invocation.host().isStdoutTerminal()) {
         replaceLine(line);
       } else {
         invocation.err().println(line);

@@ -1,7 +1,7 @@
 package io.mooring.cli.inspect;
 
 import io.mooring.api.error.Secrets;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
@@ -50,7 +50,7 @@ public final class HealthCommand implements Command {
   private static final String DEFAULT_PATH = "/health";
 
   /** Long enough for a member without a leader, which takes up to 7 seconds to respond. */
-  private static final int LIMIT_MS = 8_000;
+  private static final int TIMEOUT_MS = 8_000;
 
   @Parameters(
       arity = "0..1",
@@ -86,7 +86,7 @@ public final class HealthCommand implements Command {
     for (URL url : urls) {
       try {
         healthy &= check(url, tls, body -> invocation.out().println(url + ": " + body));
-      } catch (StartException e) {
+      } catch (StartupException e) {
         invocation.printError(String.valueOf(e.getMessage()));
         healthy = false;
       }
@@ -117,14 +117,14 @@ public final class HealthCommand implements Command {
 
   private static boolean check(URL url, @Nullable ClientTls tls, Consumer<String> out) {
     try {
-      return ask(url, tls, out);
+      return requestHealth(url, tls, out);
     } catch (IOException | IllegalArgumentException e) {
       int port = url.getPort() < 0 ? url.getDefaultPort() : url.getPort();
       boolean reached = e instanceof IOException && !(e instanceof SocketTimeoutException);
       String cause = reached ? TlsDiagnosis.explain(url.getHost(), port, tls) : null;
-      throw new StartException(
+      throw new StartupException(
           "health: "
-              + Secrets.plainPart(url.toString())
+              + Secrets.safePrefix(url.toString())
               + (cause == null ? " is unreachable: " + e.getMessage() : ": " + cause));
     }
   }
@@ -150,14 +150,14 @@ public final class HealthCommand implements Command {
   }
 
   /** Requests the URL, prints the response body, and returns whether the member is healthy. */
-  private static boolean ask(URL url, @Nullable ClientTls tls, Consumer<String> out)
+  private static boolean requestHealth(URL url, @Nullable ClientTls tls, Consumer<String> out)
       throws IOException {
     HttpURLConnection connection = (HttpURLConnection) url.openConnection();
     if (tls != null) {
       ((HttpsURLConnection) connection).setSSLSocketFactory(tls.sockets());
     }
-    connection.setConnectTimeout(LIMIT_MS);
-    connection.setReadTimeout(LIMIT_MS);
+    connection.setConnectTimeout(TIMEOUT_MS);
+    connection.setReadTimeout(TIMEOUT_MS);
     int status = connection.getResponseCode();
     if (status < 0) {
       throw new IOException("the response is not HTTP");

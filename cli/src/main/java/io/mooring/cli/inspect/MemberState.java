@@ -1,6 +1,6 @@
 package io.mooring.cli.inspect;
 
-import io.mooring.cli.command.MemberText;
+import io.mooring.cli.command.MemberFormat;
 import io.mooring.client.MemberStatus;
 import java.util.List;
 import java.util.OptionalLong;
@@ -30,7 +30,7 @@ record MemberState(
         status.memberId(),
         OptionalLong.of(status.clusterId()),
         status.leaderId() != 0,
-        MemberText.role(status),
+        MemberFormat.role(status),
         status.version(),
         status.raftTerm(),
         status.raftIndex(),

@@ -1,7 +1,7 @@
 package io.mooring.cli.inspect;
 
+import io.mooring.cli.command.MemberFormat;
 import io.mooring.cli.command.MemberHttp;
-import io.mooring.cli.command.MemberText;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -24,7 +24,7 @@ record PublicPages(RemoteCluster cluster, String url) {
 
   private static final int TIMEOUT_MS = 3_000;
 
-  private static final Pattern DAMAGED_MEMBER =
+  private static final Pattern CORRUPT_MEMBER =
       Pattern.compile("(?m)^mooring_member_damaged\\{member=\"(\\w+)\",state=\"(\\w+)\"} 1");
 
   /** A member's release and storage engine. Each is empty if unknown. */
@@ -36,9 +36,9 @@ record PublicPages(RemoteCluster cluster, String url) {
    * A member's view of store verification and corruption.
    *
    * @param verified when its last complete store verification finished, or null if there was none
-   * @param damagedMembers the state of each corrupt member, keyed by hexadecimal member ID
+   * @param corruptMembers the state of each corrupt member, keyed by hexadecimal member ID
    */
-  record Integrity(@Nullable Instant verified, Map<String, String> damagedMembers) {
+  record Integrity(@Nullable Instant verified, Map<String, String> corruptMembers) {
     static final Integrity UNKNOWN = new Integrity(null, Map.of());
   }
 
@@ -62,16 +62,16 @@ record PublicPages(RemoteCluster cluster, String url) {
    * @param history null if the member does not report it
    * @param quota null if the member does not report it
    */
-  record Figures(Integrity integrity, @Nullable History history, @Nullable Quota quota) {
-    static final Figures UNKNOWN = new Figures(Integrity.UNKNOWN, null, null);
+  record Metrics(Integrity integrity, @Nullable History history, @Nullable Quota quota) {
+    static final Metrics UNKNOWN = new Metrics(Integrity.UNKNOWN, null, null);
   }
 
-  Figures figures() {
+  Metrics readMetrics() {
     try {
       String metrics = MemberHttp.text(open("/metrics"));
-      return new Figures(integrity(metrics), history(metrics), quota(metrics));
+      return new Metrics(integrity(metrics), history(metrics), quota(metrics));
     } catch (IOException e) {
-      return Figures.UNKNOWN;
+      return Metrics.UNKNOWN;
     }
   }
 
@@ -98,12 +98,12 @@ record PublicPages(RemoteCluster cluster, String url) {
   private static Integrity integrity(String metrics) {
     try {
       long verified = gauge(metrics, "mooring_store_verified_timestamp_seconds");
-      Map<String, String> damaged = new HashMap<>();
-      DAMAGED_MEMBER
+      Map<String, String> corrupt = new HashMap<>();
+      CORRUPT_MEMBER
           .matcher(metrics)
           .results()
-          .forEach(line -> damaged.put(line.group(1), line.group(2)));
-      return new Integrity(verified == 0 ? null : Instant.ofEpochSecond(verified), damaged);
+          .forEach(line -> corrupt.put(line.group(1), line.group(2)));
+      return new Integrity(verified == 0 ? null : Instant.ofEpochSecond(verified), corrupt);
     } catch (IOException | NumberFormatException e) {
       return Integrity.UNKNOWN;
     }
@@ -145,7 +145,7 @@ record PublicPages(RemoteCluster cluster, String url) {
           Long.parseUnsignedLong(text(raft, "id"), 16),
           OptionalLong.empty(),
           false,
-          MemberText.role(gauge(metrics, "etcd_server_is_learner") == 1, false, false),
+          MemberFormat.role(gauge(metrics, "etcd_server_is_learner") == 1, false, false),
           text(json("/version"), "etcdserver"),
           Long.parseLong(text(raft, "term")),
           Long.parseLong(text(raft, "commit")),

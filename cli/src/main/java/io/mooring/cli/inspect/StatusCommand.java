@@ -3,13 +3,13 @@ package io.mooring.cli.inspect;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.MemberText;
+import io.mooring.cli.command.MemberFormat;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.Table;
+import io.mooring.cli.command.TextTable;
 import io.mooring.cli.inspect.PublicPages.Build;
-import io.mooring.cli.inspect.PublicPages.Figures;
 import io.mooring.cli.inspect.PublicPages.History;
 import io.mooring.cli.inspect.PublicPages.Integrity;
+import io.mooring.cli.inspect.PublicPages.Metrics;
 import io.mooring.cli.inspect.PublicPages.Quota;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Member;
@@ -56,17 +56,17 @@ public final class StatusCommand extends ClientCommand {
   private static final Pattern ALARM = Pattern.compile("memberID:(\\d+) +alarm:(\\w+)$");
 
   /** A member's state, or the reason why it is unavailable. */
-  private record Answer(
+  private record MemberReport(
       String url,
       @Nullable MemberState status,
       @Nullable RuntimeException failure,
-      Figures figures) {
+      Metrics metrics) {
 
     Integrity integrity() {
-      return figures.integrity();
+      return metrics.integrity();
     }
 
-    boolean isOf(Member member) {
+    boolean isFrom(Member member) {
       return status == null ? member.clientUrls().contains(url) : status.id() == member.id();
     }
 
@@ -82,65 +82,65 @@ public final class StatusCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    List<Answer> answers = new ArrayList<>(ask(cluster, cluster.endpoints()));
+    List<MemberReport> responses = new ArrayList<>(queryMembers(cluster, cluster.endpoints()));
     // Listing the members requires a leader. Without one, show only the given endpoints.
     List<Member> members =
-        answers.stream().anyMatch(Answer::hasLeader)
+        responses.stream().anyMatch(MemberReport::hasLeader)
             ? cluster.await(cluster.client().cluster().members())
             : List.of();
     List<String> others =
         members.stream()
-            .filter(member -> answers.stream().noneMatch(answer -> answer.isOf(member)))
+            .filter(member -> responses.stream().noneMatch(response -> response.isFrom(member)))
             .flatMap(member -> member.clientUrls().stream().limit(1))
             .toList();
-    answers.addAll(ask(cluster, others));
-    answers.sort(Comparator.comparing(answer -> name(answer, members)));
+    responses.addAll(queryMembers(cluster, others));
+    responses.sort(Comparator.comparing(response -> name(response, members)));
     Set<String> problems = new LinkedHashSet<>();
-    Table table =
-        new Table(
+    TextTable table =
+        new TextTable(
             "NAME", "ENDPOINT", "ID", "ROLE", "VERSION", "TERM", "REVISION", "SIZE", "ENGINE");
-    FailureTolerance tolerance = members.isEmpty() ? null : tolerance(members, answers);
+    FailureTolerance tolerance = members.isEmpty() ? null : tolerance(members, responses);
     // A corrupt member does not serve clients, but it reports its state to the other members.
-    Map<String, String> damaged = new TreeMap<>();
-    answers.forEach(answer -> damaged.putAll(answer.integrity().damagedMembers()));
-    damaged.forEach(
+    Map<String, String> corrupt = new TreeMap<>();
+    responses.forEach(response -> corrupt.putAll(response.integrity().corruptMembers()));
+    corrupt.forEach(
         (id, state) ->
             problems.add(
                 "member %s has corrupt data (%s); see its server log".formatted(id, state)));
-    for (Answer answer : answers) {
-      List<String> errors = errors(answer, cluster);
+    for (MemberReport response : responses) {
+      List<String> errors = errors(response, cluster);
       errors.forEach(error -> problems.add(describe(error, members)));
-      String damage =
+      String corruption =
           members.stream()
-              .filter(answer::isOf)
+              .filter(response::isFrom)
               .findFirst()
-              .map(member -> damaged.get(Long.toHexString(member.id())))
+              .map(member -> corrupt.get(Long.toHexString(member.id())))
               .orElse("");
       Build build =
-          answer.status == null ? Build.UNKNOWN : new PublicPages(cluster, answer.url).build();
+          response.status == null ? Build.UNKNOWN : new PublicPages(cluster, response.url).build();
       if (json()) {
-        JsonObject object = object(answer, members, build).put("errors", errors);
-        if (!damage.isEmpty()) {
-          object.put("damage", damage);
+        JsonObject object = object(response, members, build).put("errors", errors);
+        if (!corruption.isEmpty()) {
+          object.put("damage", corruption);
         }
         if (tolerance != null) {
           object.put("failure_tolerance", tolerance.failures());
         }
         invocation.out().println(SafeText.json(object));
       } else {
-        table.add(row(answer, members, build, damage));
+        table.add(row(response, members, build, corruption));
       }
     }
-    if (!json() && answers.stream().anyMatch(answer -> answer.status != null)) {
+    if (!json() && responses.stream().anyMatch(response -> response.status != null)) {
       invocation.out().print(table);
       if (tolerance != null) {
         invocation
             .out()
             .println(
                 "\n"
-                    + quota(answers)
-                    + history(answers)
-                    + verifications(answers, members)
+                    + quota(responses)
+                    + history(responses)
+                    + verifications(responses, members)
                     + tolerance.describe());
       }
     }
@@ -155,7 +155,7 @@ public final class StatusCommand extends ClientCommand {
   }
 
   /** Queries the status of all members concurrently. */
-  private static List<Answer> ask(RemoteCluster cluster, List<String> urls) {
+  private static List<MemberReport> queryMembers(RemoteCluster cluster, List<String> urls) {
     List<CompletableFuture<MemberStatus>> calls = new ArrayList<>();
     for (String url : urls) {
       try {
@@ -164,7 +164,7 @@ public final class StatusCommand extends ClientCommand {
         calls.add(CompletableFuture.failedFuture(unusable));
       }
     }
-    List<Answer> answers = new ArrayList<>();
+    List<MemberReport> responses = new ArrayList<>();
     for (int i = 0; i < urls.size(); i++) {
       PublicPages pages = new PublicPages(cluster, urls.get(i));
       MemberState state;
@@ -175,11 +175,11 @@ public final class StatusCommand extends ClientCommand {
         state = pages.stateWithoutLeader();
         failure = e;
       }
-      answers.add(
-          new Answer(
-              urls.get(i), state, failure, state == null ? Figures.UNKNOWN : pages.figures()));
+      responses.add(
+          new MemberReport(
+              urls.get(i), state, failure, state == null ? Metrics.UNKNOWN : pages.readMetrics()));
     }
-    return answers;
+    return responses;
   }
 
   /** Rewrites an alarm so that it names its member as the table does. Other errors are kept. */
@@ -200,16 +200,16 @@ public final class StatusCommand extends ClientCommand {
   }
 
   /** Returns a line with the quota usage of the fullest member. */
-  private static String quota(List<Answer> answers) {
-    return answers.stream()
-        .flatMap(answer -> Stream.ofNullable(answer.figures.quota()))
+  private static String quota(List<MemberReport> responses) {
+    return responses.stream()
+        .flatMap(response -> Stream.ofNullable(response.metrics.quota()))
         .max(Comparator.comparingDouble(Quota::usedFraction))
         .map(
             it ->
                 "Quota: %s of %s used (%s%%).\n"
                     .formatted(
-                        MemberText.size(it.usedBytes()),
-                        MemberText.size(it.limitBytes()),
+                        MemberFormat.size(it.usedBytes()),
+                        MemberFormat.size(it.limitBytes()),
                         (long) (100 * it.usedFraction())))
         .orElse("");
   }
@@ -218,9 +218,9 @@ public final class StatusCommand extends ClientCommand {
    * Returns a line that shows how much history is retained. It uses the highest compaction revision
    * and the longest age reported for it, because each member knows only a lower bound.
    */
-  private static String history(List<Answer> answers) {
-    return answers.stream()
-        .flatMap(answer -> Stream.ofNullable(answer.figures.history()))
+  private static String history(List<MemberReport> responses) {
+    return responses.stream()
+        .flatMap(response -> Stream.ofNullable(response.metrics.history()))
         .max(Comparator.comparingLong(History::oldestRevision).thenComparingLong(History::seconds))
         .map(
             it ->
@@ -241,13 +241,13 @@ public final class StatusCommand extends ClientCommand {
   }
 
   /** Returns a line with the age of each store's last verification, or "" if none is known. */
-  private static String verifications(List<Answer> answers, List<Member> members) {
+  private static String verifications(List<MemberReport> responses, List<Member> members) {
     StringJoiner line = new StringJoiner(", ", "Stores verified: ", ".\n").setEmptyValue("");
-    for (Answer answer : answers) {
-      Instant verified = answer.integrity().verified();
+    for (MemberReport response : responses) {
+      Instant verified = response.integrity().verified();
       if (verified != null) {
         long minutes = Math.max(0, Duration.between(verified, Instant.now()).toMinutes());
-        line.add(SafeText.of(name(answer, members)) + " " + minutes(minutes) + " ago");
+        line.add(SafeText.of(name(response, members)) + " " + minutes(minutes) + " ago");
       }
     }
     return line.toString();
@@ -256,62 +256,63 @@ public final class StatusCommand extends ClientCommand {
   /**
    * Computes the failure tolerance. A voting member counts as up if it responds and has a leader.
    */
-  private static FailureTolerance tolerance(List<Member> members, List<Answer> answers) {
+  private static FailureTolerance tolerance(List<Member> members, List<MemberReport> responses) {
     List<Member> voters = members.stream().filter(member -> !member.isLearner()).toList();
     long up =
         voters.stream()
-            .filter(voter -> answers.stream().anyMatch(it -> it.hasLeader() && it.isOf(voter)))
+            .filter(voter -> responses.stream().anyMatch(it -> it.hasLeader() && it.isFrom(voter)))
             .count();
     return new FailureTolerance(voters.size(), (int) up, members.size() - voters.size());
   }
 
-  private static String name(Answer answer, List<Member> members) {
-    return members.stream().filter(answer::isOf).map(Member::name).findFirst().orElse("");
+  private static String name(MemberReport response, List<Member> members) {
+    return members.stream().filter(response::isFrom).map(Member::name).findFirst().orElse("");
   }
 
-  private static List<String> errors(Answer answer, RemoteCluster cluster) {
-    MemberState status = answer.status;
+  private static List<String> errors(MemberReport response, RemoteCluster cluster) {
+    MemberState status = response.status;
     if (status == null) {
       RuntimeException failure =
-          answer.failure instanceof MooringException known
-              ? cluster.explain(known, answer.url)
-              : answer.failure;
+          response.failure instanceof MooringException known
+              ? cluster.explain(known, response.url)
+              : response.failure;
       return List.of(
           Hints.withRemedy(String.valueOf(failure == null ? null : failure.getMessage())));
     }
-    boolean unsaid = !answer.hasLeader() && status.errors().isEmpty();
-    return (unsaid ? Stream.of("no leader") : status.errors().stream())
-        .map(error -> answer.url + ": " + error.strip())
+    boolean leaderlessWithoutError = !response.hasLeader() && status.errors().isEmpty();
+    return (leaderlessWithoutError ? Stream.of("no leader") : status.errors().stream())
+        .map(error -> response.url + ": " + error.strip())
         .toList();
   }
 
-  private static List<String> row(Answer answer, List<Member> members, Build build, String damage) {
-    MemberState status = answer.status;
+  private static List<String> row(
+      MemberReport response, List<Member> members, Build build, String corruption) {
+    MemberState status = response.status;
     if (status == null) {
       String role =
-          switch (damage) {
+          switch (corruption) {
             case "" -> "unreachable";
-            case "repairing" -> damage;
+            case "repairing" -> corruption;
             default -> "corrupt";
           };
-      return List.of(name(answer, members), answer.url, "", role);
+      return List.of(name(response, members), response.url, "", role);
     }
     return List.of(
-        name(answer, members),
-        answer.url,
+        name(response, members),
+        response.url,
         Long.toHexString(status.id()),
         status.role(),
         build.release(),
         Long.toString(status.term()),
         Long.toString(status.revision()),
-        MemberText.size(status.sizeBytes()),
+        MemberFormat.size(status.sizeBytes()),
         build.engine());
   }
 
-  private static JsonObject object(Answer answer, List<Member> members, Build build) {
+  private static JsonObject object(MemberReport response, List<Member> members, Build build) {
     JsonObject object =
-        new JsonObject().put("name", name(answer, members)).put("endpoint", answer.url);
-    MemberState status = answer.status;
+        new JsonObject().put("name", name(response, members)).put("endpoint", response.url);
+    MemberState status = response.status;
     if (status != null) {
       object.put("id", Long.toHexString(status.id()));
       status.clusterId().ifPresent(id -> object.put("cluster_id", Long.toHexString(id)));
@@ -324,17 +325,17 @@ public final class StatusCommand extends ClientCommand {
           .put("revision", status.revision())
           .put("size_bytes", status.sizeBytes());
     }
-    Instant verified = answer.integrity().verified();
+    Instant verified = response.integrity().verified();
     if (verified != null) {
       object.put("verified", verified.toString());
     }
-    History history = answer.figures.history();
+    History history = response.metrics.history();
     if (history != null) {
       object
           .put("oldest_revision", history.oldestRevision())
           .put("history_seconds", history.seconds());
     }
-    Quota quota = answer.figures.quota();
+    Quota quota = response.metrics.quota();
     if (quota != null) {
       object.put("quota_used_bytes", quota.usedBytes()).put("quota_bytes", quota.limitBytes());
     }

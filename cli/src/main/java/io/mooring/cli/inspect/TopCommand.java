@@ -2,11 +2,11 @@ package io.mooring.cli.inspect;
 
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.MemberText;
+import io.mooring.cli.command.MemberFormat;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.Table;
+import io.mooring.cli.command.TextTable;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -51,11 +51,12 @@ public final class TopCommand extends ClientCommand {
     if (!sort.matches("bytes|requests|watchers|rejections")) {
       throw UsageException.invalid("sort", sort, "must be bytes, requests, watchers or rejections");
     }
-    JsonObject query = JsonObject.of("sort", sort, "limit", Values.number("limit", limit, 1, 1000));
+    JsonObject query =
+        JsonObject.of("sort", sort, "limit", OptionValues.number("limit", limit, 1, 1000));
     JsonObject result = DiagnosticsHttp.call(cluster, invocation, "clients", query, none -> {});
 
-    Table table =
-        new Table(
+    TextTable table =
+        new TextTable(
             "USER", "ADDRESS", "REQUESTS/S", "RECEIVED/S", "SENT/S", "WATCHERS", "REJECTIONS/S");
     JsonArray clients = result.getJsonArray("clients");
     for (int i = 0; i < clients.size(); i++) {
@@ -84,8 +85,8 @@ public final class TopCommand extends ClientCommand {
         client.getString("user"),
         client.getString("address"),
         rate(client.getDouble("requests_per_second")),
-        MemberText.scaledSize(client.getLong("received_bytes_per_second")),
-        MemberText.scaledSize(client.getLong("sent_bytes_per_second")),
+        MemberFormat.scaledSize(client.getLong("received_bytes_per_second")),
+        MemberFormat.scaledSize(client.getLong("sent_bytes_per_second")),
         Long.toString(client.getLong("watchers")),
         rate(client.getDouble("rejections_per_second")));
   }

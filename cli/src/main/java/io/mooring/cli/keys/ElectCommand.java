@@ -1,9 +1,9 @@
 package io.mooring.cli.keys;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
 import io.mooring.client.Election;
 import io.mooring.client.Hold;
 import io.mooring.client.Session;
@@ -64,7 +64,7 @@ public final class ElectCommand extends HoldCommand {
     if (proposal == null) {
       return observe(cluster, election, invocation.out());
     }
-    String value = Values.bytes("PROPOSAL", proposal).toString();
+    String value = OptionValues.bytes("PROPOSAL", proposal).toString();
     Session session = await(cluster, cluster.client().openSession(TTL));
     Hold hold = await(cluster, election.withSession(session).campaign(value));
     return holdUntilInterrupted(cluster, hold, "elect: the leadership was lost", invocation);
@@ -80,7 +80,7 @@ public final class ElectCommand extends HoldCommand {
               leader.ifPresent(it -> KeyPrinter.print(it, json(), out));
               if (out.checkError()) {
                 failed.completeExceptionally(
-                    new StartException("elect: cannot write to standard output"));
+                    new StartupException("elect: cannot write to standard output"));
               }
             },
             failed::completeExceptionally)) {

@@ -1,12 +1,12 @@
 package io.mooring.cli.keys;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.RangeOptions;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Get;
 import io.mooring.client.GetResult;
@@ -111,11 +111,11 @@ public final class GetCommand extends ClientCommand {
       keys.suggestPrefix(client, this::request, invocation);
       return NOT_FOUND;
     }
-    boolean exact = !invocation.host().writesTerminal();
+    boolean exact = !invocation.host().isStdoutTerminal();
     while (found.hasNext()) {
       print(found.next(), exact, invocation.out());
       if (invocation.out().checkError()) {
-        throw new StartException("get: cannot write to standard output");
+        throw new StartupException("get: cannot write to standard output");
       }
     }
     return 0;
@@ -131,7 +131,7 @@ public final class GetCommand extends ClientCommand {
           result -> JsonObject.of("count", result.count()),
           result -> invocation.out().println(result.count()));
     }
-    boolean exact = !invocation.host().writesTerminal();
+    boolean exact = !invocation.host().isStdoutTerminal();
     PrintStream out = invocation.out();
     // As in etcdctl, --keys-only still prints an empty line for each value.
     Consumer<KeyValue> printer =
@@ -170,11 +170,11 @@ public final class GetCommand extends ClientCommand {
   }
 
   private Get request(KeyRange range) {
-    long at = Values.number("rev", revision, 0, Long.MAX_VALUE);
-    long most = Values.number("limit", limit, 0, Long.MAX_VALUE);
+    long at = OptionValues.number("rev", revision, 0, Long.MAX_VALUE);
+    long maxKeys = OptionValues.number("limit", limit, 0, Long.MAX_VALUE);
     Get get = Get.of(range);
     get = at == 0 ? get : get.atRevision(at);
-    get = most == 0 ? get : get.limit(most);
+    get = maxKeys == 0 ? get : get.limit(maxKeys);
     get = keysOnly ? get.keysOnly() : get;
     return consistency.apply(get);
   }

@@ -1,10 +1,10 @@
 package io.mooring.cli.keys;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
 import io.mooring.client.Get;
 import io.mooring.client.GetResult;
 import io.mooring.client.Hold;
@@ -25,14 +25,14 @@ abstract class HoldCommand extends ClientCommand {
     if (name.isEmpty()) {
       throw UsageException.invalid("NAME is empty");
     }
-    return Values.bytes("NAME", name).toString();
+    return OptionValues.bytes("NAME", name).toString();
   }
 
   /** Waits for a future, and fails if a signal arrives first. */
   final <T> T await(RemoteCluster cluster, CompletableFuture<T> future) {
     cluster.await(CompletableFuture.anyOf(future, interrupted));
     if (interrupted.isDone()) {
-      throw new StartException("interrupted by SIG" + interrupted.join() + " while waiting");
+      throw new StartupException("interrupted by SIG" + interrupted.join() + " while waiting");
     }
     return cluster.await(future);
   }
@@ -52,7 +52,8 @@ abstract class HoldCommand extends ClientCommand {
     KeyPrinter.print(read(cluster, hold).first().orElseThrow(), json(), invocation.out());
     cluster.await(CompletableFuture.anyOf(hold.ended(), interrupted));
     if (!hold.isHeld()) {
-      throw new StartException(lost + ": its lease expired or was revoked, or its key was deleted");
+      throw new StartupException(
+          lost + ": its lease expired or was revoked, or its key was deleted");
     }
     hold.close();
     return 0;

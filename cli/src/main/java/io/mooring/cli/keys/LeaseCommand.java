@@ -4,8 +4,8 @@ import static io.mooring.client.BlockingClient.await;
 
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.Values;
 import io.mooring.client.Bytes;
 import io.mooring.client.Lease;
 import io.mooring.client.Leases;
@@ -55,7 +55,7 @@ public final class LeaseCommand {
     @Override
     protected final int run(RemoteCluster cluster, Invocation invocation) {
       try {
-        if (run(cluster, invocation, Values.leaseId(text))) {
+        if (run(cluster, invocation, OptionValues.leaseId(text))) {
           return 0;
         }
       } catch (MooringException e) {
@@ -80,7 +80,7 @@ public final class LeaseCommand {
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
-      Lease lease = await(cluster.client().leases().grant(Values.duration("TTL", ttl)));
+      Lease lease = await(cluster.client().leases().grant(OptionValues.duration("TTL", ttl)));
       String text = "lease %s granted with TTL(%ss)".formatted(lease, lease.ttl().toSeconds());
       print(invocation, text, object(lease));
       return 0;

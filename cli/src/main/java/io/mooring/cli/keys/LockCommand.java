@@ -1,9 +1,9 @@
 package io.mooring.cli.keys;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
 import io.mooring.client.DistributedLock;
 import io.mooring.client.Hold;
 import io.mooring.client.Session;
@@ -54,14 +54,14 @@ public final class LockCommand extends HoldCommand {
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
     DistributedLock lock = cluster.client().lock(checkName(name));
-    Duration sessionTtl = Values.duration("ttl", ttl);
+    Duration sessionTtl = OptionValues.duration("ttl", ttl);
     if (command.stream().anyMatch(word -> word.contains("\ufffd"))) {
       throw UsageException.invalid("COMMAND is not valid text in this locale's encoding");
     }
     if (json() && !command.isEmpty()) {
       invocation.noteIgnored("--write-out json", "standard output belongs to COMMAND");
     }
-    LockSupervisor supervisor = new LockSupervisor(invocation.host().readsTerminal());
+    LockSupervisor supervisor = new LockSupervisor(invocation.host().isStdinTerminal());
     invocation
         .host()
         .onTerminationSignal(
@@ -96,7 +96,7 @@ public final class LockCommand extends HoldCommand {
     try {
       return builder.start();
     } catch (IOException e) {
-      throw new StartException("lock: " + e.getMessage());
+      throw new StartupException("lock: " + e.getMessage());
     }
   }
 

@@ -1,7 +1,7 @@
 package io.mooring.cli.keys;
 
 import io.mooring.api.os.ProcessTree;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.client.Hold;
 import io.mooring.client.Session;
 import io.mooring.client.internal.Internals;
@@ -47,7 +47,7 @@ final class LockSupervisor {
   /**
    * Waits for the process to exit, and returns its exit code.
    *
-   * @throws StartException if the lock did not last until then
+   * @throws StartupException if the lock did not last until then
    */
   int supervise(Process process, Session session, Hold hold) {
     ProcessTree tree = new ProcessTree(process.toHandle());
@@ -74,17 +74,17 @@ final class LockSupervisor {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new StartException("lock: interrupted, so the command was killed");
+      throw new StartupException("lock: interrupted, so the command was killed");
     } finally {
       tree.kill();
     }
     if (expiring) {
-      throw new StartException(
+      throw new StartupException(
           "lock: the command was stopped because the lock could not be renewed; to tolerate a"
               + " longer outage, increase --ttl");
     }
     if (!hold.isHeld()) {
-      throw new StartException(
+      throw new StartupException(
           "lock: the command was stopped because the lock was lost: its lease expired or was"
               + " revoked, or its key was deleted");
     }

@@ -2,12 +2,12 @@ package io.mooring.cli.keys;
 
 import static io.mooring.client.BlockingClient.await;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.Values;
 import io.mooring.client.Auth;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
@@ -69,7 +69,7 @@ public final class LsCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    Bytes given = Values.bytes("PREFIX", prefix.endsWith("/") ? prefix : prefix + "/");
+    Bytes given = OptionValues.bytes("PREFIX", prefix.endsWith("/") ? prefix : prefix + "/");
     KeyRange range = namespace.range(prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(given));
     int depth = range.equals(KeyRange.all()) ? 0 : range.start().size();
     BlockingClient client = cluster.client().blocking();
@@ -108,7 +108,7 @@ public final class LsCommand extends ClientCommand {
         }
       }
       if (out.checkError()) {
-        throw new StartException("ls: cannot write to standard output");
+        throw new StartupException("ls: cannot write to standard output");
       }
       if (!page.hasMore()) {
         return;
@@ -141,7 +141,7 @@ public final class LsCommand extends ClientCommand {
 
   /** Returns the parts of a range that the user's roles may read, ordered by their first key. */
   private static List<KeyRange> readableParts(RemoteCluster cluster, KeyRange range) {
-    var login = cluster.login();
+    var login = cluster.authenticateRequest();
     var tls = cluster.tls();
     String user = login != null ? login.getName() : tls != null ? tls.certificateUser() : null;
     if (user == null) {

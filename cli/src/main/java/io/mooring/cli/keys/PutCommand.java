@@ -1,17 +1,17 @@
 package io.mooring.cli.keys;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
 import io.mooring.client.Bytes;
 import io.mooring.client.Put;
 import io.mooring.client.PutResult;
-import io.mooring.console.DocumentCheck;
+import io.mooring.console.DocumentValidator;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -82,21 +82,23 @@ public final class PutCommand extends ClientCommand {
   protected int run(RemoteCluster cluster, Invocation invocation) {
     checkLeaseOptions();
     Bytes stored = namespace.key(key);
-    Bytes content = value == null ? read(invocation) : Values.bytes("VALUE", value);
+    Bytes content = value == null ? read(invocation) : OptionValues.bytes("VALUE", value);
     if (strict) {
       checkDocument(stored.toString(), content, invocation);
     }
     long leaseId =
         ttl == null
             ? givenLease()
-            : cluster.await(cluster.client().leases().grant(Values.duration("ttl", ttl))).id();
+            : cluster
+                .await(cluster.client().leases().grant(OptionValues.duration("ttl", ttl)))
+                .id();
     PutResult result = cluster.client().blocking().execute(request(stored, content, leaseId));
     if (json()) {
       invocation.out().println(SafeText.json(object(result, leaseId)));
     } else {
       print(result, leaseId, invocation.out());
     }
-    warnOfSlips(stored.toString(), content, invocation);
+    warnAboutLikelyMistakes(stored.toString(), content, invocation);
     return 0;
   }
 
@@ -108,7 +110,7 @@ public final class PutCommand extends ClientCommand {
     }
     long leaseId = givenLease();
     return new TxnOperation<>(
-        request(namespace.key(key), Values.bytes("VALUE", value), leaseId),
+        request(namespace.key(key), OptionValues.bytes("VALUE", value), leaseId),
         result -> object(result, leaseId),
         result -> print(result, leaseId, invocation.out()));
   }
@@ -126,7 +128,7 @@ public final class PutCommand extends ClientCommand {
   }
 
   private static void checkDocument(String stored, Bytes content, Invocation invocation) {
-    if (!DocumentCheck.isDocument(stored)) {
+    if (!DocumentValidator.isDocument(stored)) {
       invocation.noteIgnored("--strict", "the key does not end in .yml, .yaml or .properties");
       return;
     }
@@ -139,17 +141,17 @@ public final class PutCommand extends ClientCommand {
 
   private static String documentProblem(String stored, Bytes content) {
     return content.isText()
-        ? DocumentCheck.problem(stored, content.toString())
+        ? DocumentValidator.parseError(stored, content.toString())
         : "it is not valid UTF-8";
   }
 
   /** Warns about likely mistakes. Each may be intentional, so the value is stored unchanged. */
-  private void warnOfSlips(String stored, Bytes content, Invocation invocation) {
+  private void warnAboutLikelyMistakes(String stored, Bytes content, Invocation invocation) {
     PrintStream err = invocation.err();
-    if (value == null && content.size() == 0 && !invocation.host().readsTerminal()) {
+    if (value == null && content.size() == 0 && !invocation.host().isStdinTerminal()) {
       suggestTwoArguments(err);
     }
-    if (DocumentCheck.isDocument(stored)) {
+    if (DocumentValidator.isDocument(stored)) {
       String problem = documentProblem(stored, content);
       if (!problem.isEmpty()) {
         err.println(
@@ -180,7 +182,7 @@ public final class PutCommand extends ClientCommand {
   }
 
   private Bytes read(Invocation invocation) {
-    if (invocation.host().readsTerminal()) {
+    if (invocation.host().isStdinTerminal()) {
       suggestTwoArguments(invocation.err());
       invocation.err().println("Enter the value, then press Ctrl-D");
     }
@@ -192,13 +194,13 @@ public final class PutCommand extends ClientCommand {
       }
       return Bytes.of(bytes);
     } catch (IOException e) {
-      throw new StartException("put: cannot read standard input: " + e.getMessage());
+      throw new StartupException("put: cannot read standard input: " + e.getMessage());
     }
   }
 
   /** Returns the ID in {@code --lease}, or 0 for none. */
   private long givenLease() {
-    return lease == null ? 0 : Values.leaseId(lease);
+    return lease == null ? 0 : OptionValues.leaseId(lease);
   }
 
   private static JsonObject object(PutResult result, long leaseId) {

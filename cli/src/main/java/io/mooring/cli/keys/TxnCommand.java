@@ -1,10 +1,10 @@
 package io.mooring.cli.keys;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Command;
+import io.mooring.cli.command.CommandParser;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.Parser;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
 import io.mooring.client.Compare;
@@ -107,7 +107,7 @@ public final class TxnCommand extends ClientCommand {
   }
 
   private <T> List<T> section(String prompt, Function<TxnLine, T> parser, Invocation invocation) {
-    if (interactive || invocation.host().readsTerminal()) {
+    if (interactive || invocation.host().isStdinTerminal()) {
       // Prompt on standard output only with -i, as etcdctl does, and never if the output is JSON.
       (interactive && !json() ? invocation.out() : invocation.err()).println(prompt);
     }
@@ -121,7 +121,7 @@ public final class TxnCommand extends ClientCommand {
     } catch (UsageException e) {
       throw new UsageException("txn: line " + lineNumber + ": " + e.getMessage(), INVALID_INPUT);
     } catch (IOException e) {
-      throw new StartException("txn: cannot read standard input: " + e.getMessage());
+      throw new StartupException("txn: cannot read standard input: " + e.getMessage());
     }
     return items;
   }
@@ -150,8 +150,8 @@ public final class TxnCommand extends ClientCommand {
     if (type == null) {
       throw UsageException.invalid("expected a get, put or del request");
     }
-    CommandLine program = Parser.model(CommandSpec.create().name("mooring"), List.of(type));
-    Command command = Parser.parse(program, words);
+    CommandLine program = CommandParser.model(CommandSpec.create().name("mooring"), List.of(type));
+    Command command = CommandParser.parse(program, words);
     if (!type.isInstance(command)) {
       throw UsageException.invalid("--help is not supported in a transaction");
     }

@@ -3,8 +3,8 @@ package io.mooring.cli.keys;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
 import io.mooring.client.Bytes;
 import io.mooring.client.Compare;
 import io.mooring.client.KeyRange;
@@ -50,7 +50,7 @@ final class TxnLine {
     return line.isEmpty();
   }
 
-  /** Splits the line into arguments, which are encoded with {@link Values#argument}. */
+  /** Splits the line into arguments, which are encoded with {@link OptionValues#argument}. */
   List<String> arguments() {
     List<String> arguments = new ArrayList<>();
     while (at < line.length()) {
@@ -60,7 +60,7 @@ final class TxnLine {
             case '\'' -> expect(SINGLE_QUOTED, UNCLOSED).group(1).getBytes(ISO_8859_1);
             default -> expect(WORD, "expected an argument").group().getBytes(ISO_8859_1);
           };
-      arguments.add(Values.argument(word));
+      arguments.add(OptionValues.argument(word));
       expect(SPACE, "expected a space");
     }
     return arguments;
@@ -82,7 +82,8 @@ final class TxnLine {
       case "ver", "version" -> compare(Compare.version(keys), operator, number(operand));
       case "c", "create" -> compare(Compare.createRevision(keys), operator, number(operand));
       case "m", "mod" -> compare(Compare.modRevision(keys), operator, number(operand));
-      case "lease" -> compare(Compare.lease(keys), operator, Values.leaseId(operand.toString()));
+      case "lease" ->
+          compare(Compare.lease(keys), operator, OptionValues.leaseId(operand.toString()));
       default ->
           throw UsageException.invalid(COMPARISON + ", of value, version, create, mod or lease");
     };

@@ -1,11 +1,11 @@
 package io.mooring.cli.keys;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.RangeOptions;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.Values;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Get;
 import io.mooring.client.KeyRange;
@@ -59,9 +59,10 @@ public final class WatchCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    long from = Values.number("rev", revision, 0, Long.MAX_VALUE);
+    long from = OptionValues.number("rev", revision, 0, Long.MAX_VALUE);
     Printer printer =
-        new Printer(invocation.out(), Values.number("max-events", maxEvents, 1, Long.MAX_VALUE));
+        new Printer(
+            invocation.out(), OptionValues.number("max-events", maxEvents, 1, Long.MAX_VALUE));
     KeyRange range = keys.range();
     // This read fails fast on a wrong endpoint. The watch would wait for the cluster.
     BlockingClient client = cluster.client().blocking();
@@ -98,7 +99,7 @@ public final class WatchCommand extends ClientCommand {
         print(event);
         if (out.checkError()) {
           exitCode.completeExceptionally(
-              new StartException("watch: cannot write to standard output"));
+              new StartupException("watch: cannot write to standard output"));
         } else if (--left == 0) {
           exitCode.complete(0);
         }

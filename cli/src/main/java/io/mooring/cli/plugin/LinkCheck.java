@@ -105,9 +105,9 @@ final class LinkCheck {
   }
 
   private static void checkMember(String owner, String name, String descriptor) {
-    if (SPI.matcher(owner).matches() && !has(spiClass(owner), name + descriptor)) {
+    if (SPI.matcher(owner).matches() && !hasMember(spiClass(owner), name + descriptor)) {
       String member = name.equals("<init>") ? "a constructor of " : name + " of ";
-      throw otherSpi(
+      throw spiMismatch(
           "it uses "
               + member
               + dotted(owner)
@@ -119,12 +119,12 @@ final class LinkCheck {
     try {
       return Class.forName(dotted(name), false, LinkCheck.class.getClassLoader());
     } catch (ClassNotFoundException e) {
-      throw otherSpi("it uses " + dotted(name) + ", which this release does not have");
+      throw spiMismatch("it uses " + dotted(name) + ", which this release does not have");
     }
   }
 
   /** Returns whether a type declares or inherits a member with this name and descriptor. */
-  private static boolean has(Class<?> type, String member) {
+  private static boolean hasMember(Class<?> type, String member) {
     return Stream.of(
                 Stream.of(type.getDeclaredFields())
                     .map(field -> field.getName() + Type.getDescriptor(field.getType())),
@@ -134,7 +134,7 @@ final class LinkCheck {
                     .map(constructor -> "<init>" + Type.getConstructorDescriptor(constructor)))
             .flatMap(members -> members)
             .anyMatch(member::equals)
-        || (!member.startsWith("<init>") && supertypes(type).anyMatch(up -> has(up, member)));
+        || (!member.startsWith("<init>") && supertypes(type).anyMatch(up -> hasMember(up, member)));
   }
 
   private static Stream<Class<?>> supertypes(Class<?> type) {
@@ -155,14 +155,14 @@ final class LinkCheck {
     }
     for (Method method : type.getMethods()) {
       if (Modifier.isAbstract(method.getModifiers())) {
-        throw otherSpi(
+        throw spiMismatch(
             "%s does not implement %s of %s"
                 .formatted(type.getName(), method.getName(), method.getDeclaringClass().getName()));
       }
     }
   }
 
-  private static Mismatch otherSpi(String difference) {
+  private static Mismatch spiMismatch(String difference) {
     return new Mismatch("was built for a different version of the storage SPI: " + difference);
   }
 

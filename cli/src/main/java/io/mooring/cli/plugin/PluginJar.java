@@ -2,7 +2,7 @@ package io.mooring.cli.plugin;
 
 import io.mooring.api.storage.EngineOption;
 import io.mooring.api.storage.EngineProvider;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.member.datadir.Engines;
 import java.io.IOException;
 import java.io.InputStream;
@@ -83,15 +83,15 @@ final class PluginJar {
       forEachFile(name -> name.endsWith(".class"), new LinkCheck(loader)::check);
       List<EngineProvider> providers = new ArrayList<>();
       for (String name : providerClasses) {
-        providers.add(checked(create(name, loader)));
+        providers.add(validate(create(name, loader)));
       }
       return providers;
-    } catch (StartException e) {
+    } catch (StartupException e) {
       throw e;
     } catch (LinkCheck.Mismatch e) {
-      throw refuse(String.valueOf(e.getMessage()));
+      throw loadError(String.valueOf(e.getMessage()));
     } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
-      throw refuse("cannot be loaded: " + Engines.describe(e));
+      throw loadError("cannot be loaded: " + Engines.describe(e));
     }
   }
 
@@ -101,19 +101,19 @@ final class PluginJar {
     try {
       type = Class.forName(name, false, loader);
     } catch (ClassNotFoundException e) {
-      throw refuse("is missing the class " + name + ", which is listed in " + SERVICES);
+      throw loadError("is missing the class " + name + ", which is listed in " + SERVICES);
     }
     String origin = Engines.origin(type);
     if (!origin.equals(path.toString())) {
-      throw refuse("its engine " + name + " is also in " + origin + "; remove one of them");
+      throw loadError("its engine " + name + " is also in " + origin + "; remove one of them");
     }
     if (!EngineProvider.class.isAssignableFrom(type)) {
-      throw refuse(name + " does not implement " + EngineProvider.class.getName());
+      throw loadError(name + " does not implement " + EngineProvider.class.getName());
     }
     try {
       return (EngineProvider) type.getConstructor().newInstance();
     } catch (NoSuchMethodException | IllegalAccessException | InstantiationException e) {
-      throw refuse(name + " must be a public class with a public no-argument constructor");
+      throw loadError(name + " must be a public class with a public no-argument constructor");
     }
   }
 
@@ -121,20 +121,20 @@ final class PluginJar {
    * Validates a provider by making the calls that startup will make, so that any error names the
    * jar.
    */
-  private EngineProvider checked(EngineProvider provider) {
+  private EngineProvider validate(EngineProvider provider) {
     String name = provider.name();
     if (name == null || !NAME.matcher(name).matches()) {
-      throw refuse(
+      throw loadError(
           "the engine name \"%s\" must consist of 1 to 64 lowercase letters, digits, - and _"
               .formatted(name));
     }
     if (provider.formatVersion() < 0) {
-      throw refuse("the engine " + name + " has a negative format version");
+      throw loadError("the engine " + name + " has a negative format version");
     }
     Set<String> options = new HashSet<>();
     for (EngineOption<?> option : provider.supportedOptions()) {
       if (!options.add(option.name())) {
-        throw refuse("the engine " + name + " has two options named " + option.name());
+        throw loadError("the engine " + name + " has two options named " + option.name());
       }
     }
     return provider;
@@ -152,9 +152,9 @@ final class PluginJar {
         forEachInJar(wanted, action);
       }
     } catch (ZipException e) {
-      throw refuse("is corrupt or not a JAR file: " + e.getMessage());
+      throw loadError("is corrupt or not a JAR file: " + e.getMessage());
     } catch (IOException | UncheckedIOException e) {
-      throw refuse("cannot be read: " + e);
+      throw loadError("cannot be read: " + e);
     }
   }
 
@@ -179,8 +179,8 @@ final class PluginJar {
     }
   }
 
-  StartException refuse(String reason) {
-    return new StartException(oneLine("plug-in " + path + ": " + reason));
+  StartupException loadError(String reason) {
+    return new StartupException(oneLine("plug-in " + path + ": " + reason));
   }
 
   static String oneLine(String text) {

@@ -1,7 +1,7 @@
 package io.mooring.cli.plugin;
 
 import io.mooring.api.os.FileOps;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.member.datadir.Engines;
 import java.io.File;
 import java.io.IOException;
@@ -35,7 +35,7 @@ final class PluginPath {
    * Returns the real paths of the jars and class directories, without duplicates.
    *
    * @param defaultDirectory the plug-in directory if the environment specifies none; need not exist
-   * @throws StartException if a path is missing or unreadable; the message names it
+   * @throws StartupException if a path is missing or unreadable; the message names it
    */
   static List<Path> of(Map<String, String> environment, Path defaultDirectory) {
     PluginPath path = new PluginPath();
@@ -57,14 +57,14 @@ final class PluginPath {
 
   /** Returns the {@code plugins} directory in Mooring's installation directory. */
   static Path defaultDirectory() {
-    return directoryBeside(Path.of(Engines.origin(PluginPath.class)));
+    return directoryFor(Path.of(Engines.origin(PluginPath.class)));
   }
 
   /**
    * Returns the plug-in directory for the main jar, which is either directly in the installation
    * directory, in a package's {@code lib}, or in {@code cli/target}.
    */
-  static Path directoryBeside(Path jar) {
+  static Path directoryFor(Path jar) {
     Path home = jar.toAbsolutePath().resolve("..").normalize();
     String up = home.endsWith("lib") ? ".." : home.endsWith("cli/target") ? "../.." : "";
     return home.resolve(up).normalize().resolve("plugins");
@@ -78,7 +78,7 @@ final class PluginPath {
         found.add(file.toRealPath());
       }
     } catch (IOException | InvalidPathException e) {
-      throw new StartException(PluginJar.oneLine(source + ": " + at + ": " + reason(e)), e);
+      throw new StartupException(PluginJar.oneLine(source + ": " + at + ": " + reason(e)), e);
     }
   }
 

@@ -1,7 +1,7 @@
 package io.mooring.cli.plugin;
 
 import io.mooring.api.storage.EngineProvider;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.member.datadir.Engines;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -29,7 +29,7 @@ public final class Plugins {
   /**
    * Returns all engines. The first call loads the plug-ins and adds them to {@link Engines#find}.
    *
-   * @throws StartException if a jar is unusable; the one-line message names it
+   * @throws StartupException if a jar is unusable; the one-line message names it
    */
   public static synchronized Engines engines() {
     if (engines == null) {
@@ -48,7 +48,7 @@ public final class Plugins {
     List<PluginJar> jars = paths.stream().map(PluginJar::read).toList();
     if (jars.stream().noneMatch(PluginJar::declaresEngines)) {
       throw jars.get(0)
-          .refuse(
+          .loadError(
               "declares no engine in "
                   + PluginJar.SERVICES
                   + ", and neither does any other plug-in");

@@ -38,7 +38,7 @@ public final class CommandProcess implements Invocation.Host {
 
   /** Keeps libraries from initializing Log4j, which would double the run time of a {@code get}. */
   @Override
-  public void silenceLog() {
+  public void disableLogging() {
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     System.setProperty("slf4j.internal.verbosity", "WARN");
     System.setProperty(
@@ -48,20 +48,20 @@ public final class CommandProcess implements Invocation.Host {
   }
 
   @Override
-  public boolean readsTerminal() {
+  public boolean isStdinTerminal() {
     return CurrentProcess.isTerminal(0);
   }
 
   @Override
-  public boolean writesTerminal() {
+  public boolean isStdoutTerminal() {
     return CurrentProcess.isTerminal(1);
   }
 
   @Override
-  @SuppressWarnings("SystemConsoleNull") // on JDKs where it is never null, readsTerminal decides
+  @SuppressWarnings("SystemConsoleNull") // on JDKs where it is never null, isStdinTerminal decides
   public Optional<String> askPassword(String prompt) {
     Console console = System.console();
-    if (console == null || !readsTerminal()) {
+    if (console == null || !isStdinTerminal()) {
       return Optional.empty();
     }
     return Optional.ofNullable(console.readPassword("%s", prompt)).map(String::new);

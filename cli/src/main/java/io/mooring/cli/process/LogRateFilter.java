@@ -38,7 +38,7 @@ final class LogRateFilter extends AbstractFilter {
    * Caps the startup exemption. Startup lasts until there is a quorum, and untrusted connections
    * can trigger log lines in the meantime.
    */
-  static final int MAX_START_LINES = 10_000;
+  static final int MAX_STARTUP_LINES = 10_000;
 
   /**
    * Libraries may put client data in the message template. Beyond this many origins, all new
@@ -49,7 +49,7 @@ final class LogRateFilter extends AbstractFilter {
   private record Origin(String logger, Level level, String text) {}
 
   private final ConcurrentMap<Origin, Window> windows = new ConcurrentHashMap<>();
-  private final AtomicLong startLinesLeft = new AtomicLong(MAX_START_LINES);
+  private final AtomicLong startupLinesLeft = new AtomicLong(MAX_STARTUP_LINES);
   private final LongSupplier clock;
 
   /**
@@ -63,8 +63,8 @@ final class LogRateFilter extends AbstractFilter {
   }
 
   /** Marks the end of startup, which enables rate limiting. */
-  void started() {
-    startLinesLeft.set(0);
+  void onStartupComplete() {
+    startupLinesLeft.set(0);
   }
 
   @Override
@@ -73,7 +73,7 @@ final class LogRateFilter extends AbstractFilter {
     String logger = event.getLoggerName();
     if (LogRateFilter.class.getName().equals(logger)
         || MemberProcess.LOGGER.equals(logger)
-        || startLinesLeft.getAndDecrement() > 0) {
+        || startupLinesLeft.getAndDecrement() > 0) {
       return onMatch;
     }
     String text = event.getMessage().getFormat();
@@ -84,7 +84,7 @@ final class LogRateFilter extends AbstractFilter {
     long nowNs = clock.getAsLong();
     Window window =
         windows.compute(
-            origin, (key, last) -> last == null ? Window.first(nowNs) : last.line(nowNs));
+            origin, (key, last) -> last == null ? Window.first(nowNs) : last.countLine(nowNs));
     if (window.lines() == 1 && window.droppedBefore() > 0) {
       LOG.warn("suppressed {} log messages similar to the next one", window.droppedBefore());
     }
@@ -94,21 +94,21 @@ final class LogRateFilter extends AbstractFilter {
   /**
    * The current rate limit window of one origin.
    *
-   * @param beganNs the start of the window
+   * @param startNs the start of the window
    * @param lengthNs the length of the window
    * @param lines the number of lines in the window, including dropped ones; at least 1
    * @param droppedBefore the number of lines dropped in the previous window
    */
-  private record Window(long beganNs, long lengthNs, long lines, long droppedBefore) {
+  private record Window(long startNs, long lengthNs, long lines, long droppedBefore) {
 
     static Window first(long nowNs) {
       return new Window(nowNs, WINDOW_NS, 1, 0);
     }
 
     /** Counts one more line, and returns the updated window or a new one. */
-    Window line(long nowNs) {
-      if (nowNs - beganNs < lengthNs) {
-        return new Window(beganNs, lengthNs, lines + 1, droppedBefore);
+    Window countLine(long nowNs) {
+      if (nowNs - startNs < lengthNs) {
+        return new Window(startNs, lengthNs, lines + 1, droppedBefore);
       }
       long dropped = Math.max(0, lines - LINES);
       long nextNs = dropped > 0 ? Math.min(2 * lengthNs, MAX_WINDOW_NS) : WINDOW_NS;

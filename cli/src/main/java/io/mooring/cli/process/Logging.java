@@ -3,7 +3,7 @@ package io.mooring.cli.process;
 import io.mooring.api.os.CurrentProcess;
 import io.mooring.base.Check;
 import io.mooring.base.IoReason;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.LogRotation;
 import io.mooring.config.NodeConfig.Logs;
 import io.mooring.net.vertx.VertxLoggers;
@@ -71,7 +71,7 @@ public final class Logging {
       "%d{yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'}{UTC} %-5level %logger{1} " + MESSAGE + "\n" + TRACE;
 
   /** Log levels for noisy libraries. They don't apply at DEBUG. */
-  private static final Map<String, Level> QUIET =
+  private static final Map<String, Level> LIBRARY_LEVELS =
       Map.of(
           // Netty's warnings are meant for developers, not operators.
           "io.netty",
@@ -92,7 +92,7 @@ public final class Logging {
       new AbstractFilter() {
         @Override
         public Result filter(LogEvent event) {
-          return event.getThreadName().startsWith(RequestWarmUp.THREADS)
+          return event.getThreadName().startsWith(RequestWarmUp.THREAD_PREFIX)
               ? Result.DENY
               : Result.NEUTRAL;
         }
@@ -103,7 +103,7 @@ public final class Logging {
   /**
    * Installs the configuration.
    *
-   * @throws StartException if a log file cannot be written
+   * @throws StartupException if a log file cannot be written
    */
   public static LoggerContext install(Logs logs) {
     logs.outputs().forEach(Logging::checkWritable);
@@ -112,7 +112,7 @@ public final class Logging {
       configuration = configuration(logs, CurrentProcess::isTerminal);
     } catch (IllegalStateException e) {
       // Log4j has already printed the reason. This happens with special files, such as sockets.
-      throw new StartException("cannot write the log to " + logs.outputs() + " (--log-outputs)");
+      throw new StartupException("cannot write the log to " + logs.outputs() + " (--log-outputs)");
     }
     LoggerContext context = Configurator.initialize(configuration);
     if (context.getConfiguration() != configuration) {
@@ -142,7 +142,7 @@ public final class Logging {
         Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
       }
     } catch (IOException e) {
-      throw new StartException(
+      throw new StartupException(
           "cannot write the log to " + file + " (--log-outputs): " + IoReason.of(e));
     }
   }
@@ -151,13 +151,13 @@ public final class Logging {
   public static void setLevel(Logs logs) {
     LoggerContext context = LoggerContext.getContext(false);
     setLevel(context, logs.level());
-    started(context);
+    onStartupComplete(context);
   }
 
   /** Marks the end of startup. Log lines are rate-limited from now on. */
-  static void started(LoggerContext context) {
+  static void onStartupComplete(LoggerContext context) {
     if (context.getConfiguration().getRootLogger().getFilter() instanceof LogRateFilter filter) {
-      filter.started();
+      filter.onStartupComplete();
     }
   }
 
@@ -170,7 +170,9 @@ public final class Logging {
     root.setLevel(level);
     config
         .getLoggers()
-        .forEach((logger, own) -> own.setLevel(debug ? level : QUIET.getOrDefault(logger, level)));
+        .forEach(
+            (logger, own) ->
+                own.setLevel(debug ? level : LIBRARY_LEVELS.getOrDefault(logger, level)));
     if (debug) {
       root.removeFilter(root.getFilter());
     } else if (!root.hasFilter()) {
@@ -193,7 +195,7 @@ public final class Logging {
       config.addAppender(appender);
       config.getRootLogger().addAppender(appender, null, WITHOUT_WARM_UP);
     }
-    QUIET.forEach(
+    LIBRARY_LEVELS.forEach(
         (logger, level) ->
             config.addLogger(logger, new LoggerConfig(logger, level, /* additive= */ true)));
     return config;

@@ -2,14 +2,14 @@ package io.mooring.cli.process;
 
 import io.mooring.base.Check;
 import io.mooring.base.MemberUrl;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
 import io.mooring.console.ConsoleUrl;
+import io.mooring.member.ClassPreloader;
 import io.mooring.member.FatalReason;
 import io.mooring.member.Hooks;
 import io.mooring.member.RunningMember;
-import io.mooring.member.WarmUp;
 import io.mooring.member.datadir.MemberFolder;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -60,11 +60,11 @@ public final class MemberProcess {
    * Starts the member and returns once it is serving clients. It runs until the process exits.
    *
    * @param notes messages to log once the settings and the data directory have been validated
-   * @throws StartException if the member cannot start
+   * @throws StartupException if the member cannot start
    */
   public static void run(NodeConfig config, List<String> notes, PrintStream terminal) {
     CompletableFuture<MemberProcess> logging = new CompletableFuture<>();
-    WarmUp.begin(MemberFolder.engine(config), "warm-up", logging);
+    ClassPreloader.begin(MemberFolder.engine(config), "warm-up", logging);
     MemberProcess process = new MemberProcess(terminal, Logging.install(config.logs()));
     logging.complete(process);
     process.start(config, notes);
@@ -77,17 +77,17 @@ public final class MemberProcess {
               config,
               this::fatal,
               abort -> {
-                announce(config, notes);
+                printBanner(config, notes);
                 Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(abort), "shutdown"));
               },
-              this::removed,
+              this::onRemoved,
               hooks(config));
     } catch (RuntimeException e) {
       if (stopping.get()) {
         log.info("{}", e.getMessage());
         return; // the shutdown hook is running, so the process is about to exit
       }
-      if (!(e instanceof StartException)) {
+      if (!(e instanceof StartupException)) {
         fatal("start", e);
       }
       logContext.close(); // flushes queued log messages
@@ -96,14 +96,14 @@ public final class MemberProcess {
     } finally {
       started.countDown();
     }
-    String ready = "ready to serve client requests (" + StartClock.elapsedMs() + " ms)";
+    String ready = "ready to serve client requests (" + StartupClock.elapsedMs() + " ms)";
     log.info("{}", ready);
-    Logging.started(logContext);
+    Logging.onStartupComplete(logContext);
     systemd.send(SystemdNotifier.READY);
     if (!log.isInfoEnabled() || !config.logs().outputs().contains("stderr")) {
       terminal.println(ready);
     }
-    HeapGrowth.limit(
+    HeapGrowthLimiter.install(
         MemberFolder.engine(config).equals("memory"),
         Check.present(node, "no member after its start")::deletesInBackground,
         this::fatal);
@@ -130,7 +130,7 @@ public final class MemberProcess {
                 !stopping.get()
                     && (isNew || (othersServe.getAsBoolean() && RequestWarmUp.fitsHeap())));
         if (stopping.get()) {
-          throw new StartException("stopped during warm-up");
+          throw new StartupException("stopped during warm-up");
         }
       }
     };
@@ -140,9 +140,9 @@ public final class MemberProcess {
    * Prints the banner. This runs after all checks, so a rejected startup prints only the error. If
    * the output is a file or pipe, the banner becomes a single log line, so that tools can parse it.
    */
-  private void announce(NodeConfig config, List<String> notes) {
+  private void printBanner(NodeConfig config, List<String> notes) {
     String program = "Mooring %s (etcd API %s)".formatted(Version.MOORING, Version.ETCD);
-    Map<String, String> facts = facts(config);
+    Map<String, String> facts = bannerEntries(config);
     if (Boolean.getBoolean(TERMINAL)) {
       terminal.println(program);
       facts.forEach((name, value) -> terminal.printf("  %-15s %s%n", name, value));
@@ -197,7 +197,7 @@ public final class MemberProcess {
   }
 
   /** Exits with 0. The shutdown hook closes the member. */
-  private void removed() {
+  private void onRemoved() {
     log.warn("the member has been permanently removed from the cluster");
     new Thread(() -> System.exit(0), "removed").start();
   }
@@ -212,7 +212,7 @@ public final class MemberProcess {
       Thread.interrupted();
       try {
         FatalReason reason = FatalReason.of(where, cause);
-        if (reason.defect()) {
+        if (reason.needsStackTrace()) {
           log.error("failure in {}", where, cause);
         }
         log.error("stopping member after a fatal error: {}", reason.text());
@@ -224,7 +224,7 @@ public final class MemberProcess {
   }
 
   /** Returns the banner's entries in display order. */
-  private static Map<String, String> facts(NodeConfig config) {
+  private static Map<String, String> bannerEntries(NodeConfig config) {
     Map<String, String> facts = new LinkedHashMap<>();
     facts.put("member", config.name());
     facts.put("storage engine", MemberFolder.engine(config));

@@ -57,12 +57,13 @@ public final class NativeLibraries implements AutoCloseable {
   }
 
   private static @Nullable TemporaryDirectory executableDirectory(Path data) {
-    TemporaryDirectory temporary = tryIn(Path.of(System.getProperty("java.io.tmpdir")), PREFIX);
+    TemporaryDirectory temporary =
+        tryCreateIn(Path.of(System.getProperty("java.io.tmpdir")), PREFIX);
     if (temporary != null) {
       return temporary;
     }
     for (Path parent : fallbacks(data)) {
-      TemporaryDirectory hidden = tryIn(parent, "." + PREFIX);
+      TemporaryDirectory hidden = tryCreateIn(parent, "." + PREFIX);
       if (hidden != null) {
         return hidden;
       }
@@ -89,7 +90,7 @@ public final class NativeLibraries implements AutoCloseable {
    * Creates a directory from which libraries can be loaded. Returns null if that is impossible
    * under this parent.
    */
-  private static @Nullable TemporaryDirectory tryIn(Path parent, String prefix) {
+  private static @Nullable TemporaryDirectory tryCreateIn(Path parent, String prefix) {
     try {
       TemporaryDirectory directory = TemporaryDirectory.create(parent, prefix);
       if (directory.allowsExecution()) {

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * therefore sends requests to a temporary in-process member, which it then discards.
  *
  * <p>That member has its own directory, ports and metrics, and log lines from its {@linkplain
- * #THREADS threads} are suppressed.
+ * #THREAD_PREFIX threads} are suppressed.
  */
 final class RequestWarmUp implements EmbeddedMember.Listener {
 
@@ -31,7 +31,7 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
   private static final String MEMBER = "temporary";
 
   /** The name prefix of the temporary member's threads. */
-  static final String THREADS = "mooring-" + MEMBER + "-";
+  static final String THREAD_PREFIX = "mooring-" + MEMBER + "-";
 
   /**
    * The size of a warm-up. The time limit lets a slow machine start serving clients before it has
@@ -46,12 +46,12 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
     TRAINING(50_000, 6_000, 20);
 
     private final int requests;
-    private final int programs;
+    private final int clientStartups;
     private final int maxSeconds;
 
-    Length(int requests, int programs, int maxSeconds) {
+    Length(int requests, int clientStartups, int maxSeconds) {
       this.requests = requests;
-      this.programs = programs;
+      this.clientStartups = clientStartups;
       this.maxSeconds = maxSeconds;
     }
   }
@@ -82,7 +82,7 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
         "warming up the JVM with up to {} s of requests before opening the client ports"
             + " (MOORING_WARM_UP=off skips this)",
         length.maxSeconds);
-    Limits limits = new Limits(length.requests, length.programs, length.maxSeconds, hasTime);
+    Limits limits = new Limits(length.requests, length.clientStartups, length.maxSeconds, hasTime);
     try (TemporaryDirectory directory = TemporaryDirectory.create("mooring-warm-up-")) {
       Path certificates =
           tls == null ? null : CertCommand.forLoopback(directory.path().resolve("certs"));

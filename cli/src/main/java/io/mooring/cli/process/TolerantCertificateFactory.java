@@ -1,6 +1,6 @@
 package io.mooring.cli.process;
 
-import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsSupport;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -54,7 +54,7 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
       return;
     }
     if (System.getProperty(MAX_HANDSHAKE_MESSAGE) == null) {
-      System.setProperty(MAX_HANDSHAKE_MESSAGE, Integer.toString(Tls.MAX_CHAIN_BYTES));
+      System.setProperty(MAX_HANDSHAKE_MESSAGE, Integer.toString(TlsSupport.MAX_CHAIN_BYTES));
     }
     System.setProperty(Properties.X509_ALLOW_EMPTY_ISSUER_CERT, "true");
     // The TLS handshake recognizes Ed25519 keys only by the JDK's algorithm name.
@@ -100,11 +100,11 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
     bytes.mark(0);
     try {
       return parseStrictly(bytes);
-    } catch (CertificateException refusal) {
+    } catch (CertificateException rejection) {
       bytes.reset();
       X509Certificate parsed = parseTolerantly(bytes.readAllBytes());
       if (parsed == null) {
-        throw refusal;
+        throw rejection;
       }
       return parsed;
     }

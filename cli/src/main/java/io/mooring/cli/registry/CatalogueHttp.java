@@ -2,10 +2,10 @@ package io.mooring.cli.registry;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.catalogue.Namespace;
 import io.mooring.cli.command.MemberHttp;
-import io.mooring.cli.command.MemberHttp.Answer;
+import io.mooring.cli.command.MemberHttp.Response;
 import io.mooring.cli.command.SafeText;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonArray;
@@ -44,11 +44,11 @@ final class CatalogueHttp {
    */
   static Optional<List<String>> prefixes(RemoteCluster cluster) {
     try {
-      Answer answer = askPrefixes(cluster);
-      if (answer.body().getValue("prefixes") instanceof JsonArray entries) {
+      Response response = requestPrefixes(cluster);
+      if (response.body().getValue("prefixes") instanceof JsonArray entries) {
         return Optional.of(entries.stream().map(String::valueOf).toList());
       }
-      return answer.status() == HttpURLConnection.HTTP_NOT_FOUND
+      return response.status() == HttpURLConnection.HTTP_NOT_FOUND
           ? Optional.of(List.of())
           : Optional.empty();
     } catch (IOException e) {
@@ -59,15 +59,15 @@ final class CatalogueHttp {
   /**
    * Returns whether the catalog API requires a token or password that the command does not have.
    */
-  static boolean refusesLogin(RemoteCluster cluster) {
+  static boolean requiresCredentials(RemoteCluster cluster) {
     try {
-      return askPrefixes(cluster).status() == HttpURLConnection.HTTP_UNAUTHORIZED;
+      return requestPrefixes(cluster).status() == HttpURLConnection.HTTP_UNAUTHORIZED;
     } catch (IOException e) {
       return false; // later calls will report that the cluster is unreachable
     }
   }
 
-  private static Answer askPrefixes(RemoteCluster cluster) throws IOException {
+  private static Response requestPrefixes(RemoteCluster cluster) throws IOException {
     Duration timeout = Collections.min(List.of(LOCAL_TIMEOUT, cluster.transport().timeout()));
     return call(cluster, "prefixes", null, timeout);
   }
@@ -77,7 +77,7 @@ final class CatalogueHttp {
    *
    * @param route the route, such as {@code instances}, which is also the name of the array in the
    *     response
-   * @throws StartException in the same cases as {@link #post}
+   * @throws StartupException in the same cases as {@link #post}
    */
   static List<JsonObject> list(
       RemoteCluster cluster,
@@ -89,7 +89,7 @@ final class CatalogueHttp {
     List<JsonObject> items = new ArrayList<>();
     String query = first;
     while (true) {
-      JsonObject page = require(cluster, route, query, null, timeout);
+      JsonObject page = callExpectingOk(cluster, route, query, null, timeout);
       page.getJsonArray(route).forEach(item -> items.add((JsonObject) item));
       if (!(page.getValue("nextPage") instanceof String next)) {
         return items;
@@ -105,7 +105,7 @@ final class CatalogueHttp {
       Namespace namespace,
       Map<String, String> filter,
       Duration timeout) {
-    return require(cluster, route, query(namespace, filter), null, timeout);
+    return callExpectingOk(cluster, route, query(namespace, filter), null, timeout);
   }
 
   private static String query(Namespace namespace, Map<String, String> filter) {
@@ -122,14 +122,14 @@ final class CatalogueHttp {
   /**
    * Sends a POST to the first endpoint that responds. The request must be safe to retry.
    *
-   * @throws StartException if no member responds, or with the member's reason if it rejects the
+   * @throws StartupException if no member responds, or with the member's reason if it rejects the
    *     request
    */
   static JsonObject post(RemoteCluster cluster, String route, JsonObject body, Duration timeout) {
-    return require(cluster, route, "", body, timeout);
+    return callExpectingOk(cluster, route, "", body, timeout);
   }
 
-  private static JsonObject require(
+  private static JsonObject callExpectingOk(
       RemoteCluster cluster,
       String route,
       String query,
@@ -137,31 +137,33 @@ final class CatalogueHttp {
       Duration timeout) {
     String subject = body == null ? "" : route + ": ";
     try {
-      Answer answer = call(cluster, route + query, body, timeout);
-      if (answer.status() != HttpURLConnection.HTTP_OK) {
-        throw new StartException(subject + SafeText.message(reason(answer, cluster)));
+      Response response = call(cluster, route + query, body, timeout);
+      if (response.status() != HttpURLConnection.HTTP_OK) {
+        throw new StartupException(subject + SafeText.message(reason(response, cluster)));
       }
-      return answer.body();
+      return response.body();
     } catch (IOException e) {
       String endpoints = String.join(", ", cluster.endpoints());
-      throw new StartException(
+      throw new StartupException(
           subject + "no member is reachable at " + endpoints + ": " + e.getMessage());
     }
   }
 
-  private static String reason(Answer refusal, RemoteCluster cluster) {
-    if (refusal.status() == HttpURLConnection.HTTP_UNAUTHORIZED && cluster.login() == null) {
+  private static String reason(Response rejection, RemoteCluster cluster) {
+    if (rejection.status() == HttpURLConnection.HTTP_UNAUTHORIZED
+        && cluster.authenticateRequest() == null) {
       return "this command requires --user and a password; the catalog API does not accept client"
           + " certificates as credentials";
     }
-    if (refusal.body().getValue("message") instanceof String text
-        && (refusal.status() != HttpURLConnection.HTTP_NOT_FOUND || text.startsWith("mooring: "))) {
+    if (rejection.body().getValue("message") instanceof String text
+        && (rejection.status() != HttpURLConnection.HTTP_NOT_FOUND
+            || text.startsWith("mooring: "))) {
       return text.replaceFirst("^(mooring|etcdserver): ", "");
     }
     return "the server has no catalog API: it is etcd, or its catalog is disabled";
   }
 
-  private static Answer call(
+  private static Response call(
       RemoteCluster cluster, String route, @Nullable JsonObject body, Duration timeout)
       throws IOException {
     return MemberHttp.read(

@@ -3,7 +3,7 @@ package io.mooring.cli.registry;
 import io.mooring.catalogue.Namespace;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.Table;
+import io.mooring.cli.command.TextTable;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -82,7 +82,7 @@ final class DepartureList {
     } else if (json) {
       rows.forEach(row -> invocation.out().println(SafeText.json(row)));
     } else {
-      Table table = new Table("TIME", "SERVICE", "ID", "CAUSE");
+      TextTable table = new TextTable("TIME", "SERVICE", "ID", "CAUSE");
       for (JsonObject row : rows) {
         table.add(
             List.of(

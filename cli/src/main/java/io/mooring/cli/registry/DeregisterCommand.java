@@ -33,17 +33,17 @@ public final class DeregisterCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    JsonObject answer =
+    JsonObject response =
         CatalogueHttp.post(
             cluster,
             "deregister",
             JsonObject.of("namespace", namespace.get().name(), "service", name, "id", id),
             timeout(CatalogueHttp.QUORUM_TIMEOUT));
-    if (!answer.getBoolean("deleted")) {
+    if (!response.getBoolean("deleted")) {
       invocation.err().println("mooring: no such instance: " + SafeText.of(name + " " + id));
       return NOT_FOUND;
     }
-    invocation.out().println(json() ? SafeText.json(answer) : "OK");
+    invocation.out().println(json() ? SafeText.json(response) : "OK");
     return 0;
   }
 }

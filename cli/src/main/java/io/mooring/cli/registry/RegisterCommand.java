@@ -3,9 +3,9 @@ package io.mooring.cli.registry;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -150,6 +150,6 @@ public final class RegisterCommand extends ClientCommand {
   }
 
   private static @Nullable String millis(String option, @Nullable String text) {
-    return text == null ? null : Values.duration(option, text).toMillis() + "ms";
+    return text == null ? null : OptionValues.duration(option, text).toMillis() + "ms";
   }
 }

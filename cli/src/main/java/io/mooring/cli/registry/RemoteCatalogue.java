@@ -54,7 +54,9 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
       Consistency consistency) {
     CatalogueIndex index = new CatalogueIndex(all, Long.MAX_VALUE);
     List<Source> sources =
-        all.stream().filter(it -> it.isIn(namespace.keys()) && !it.equals(Source.ALIVE)).toList();
+        all.stream()
+            .filter(it -> it.isFollowedIn(namespace.keys()) && !it.equals(Source.ALIVE))
+            .toList();
     List<String> denied = new ArrayList<>();
     long revision = 0;
     MooringException denial = null;

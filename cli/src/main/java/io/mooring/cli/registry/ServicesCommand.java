@@ -1,13 +1,13 @@
 package io.mooring.cli.registry;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Service;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.NamespaceOption;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.Table;
+import io.mooring.cli.command.TextTable;
 import io.mooring.cli.command.UsageException;
 import io.mooring.cli.registry.RemoteCatalogue.Consistency;
 import io.mooring.client.MooringException;
@@ -125,7 +125,7 @@ public final class ServicesCommand extends ClientCommand {
     try {
       DepartureList.readLatest(cluster, namespace.get(), service, cluster.transport().timeout())
           .printNotes(invocation, rows);
-    } catch (MooringException | StartException unavailable) {
+    } catch (MooringException | StartupException unavailable) {
       // The notes are optional, and etcd has no catalog API. --departed reports the error.
     }
   }
@@ -144,7 +144,7 @@ public final class ServicesCommand extends ClientCommand {
   private Optional<List<InstanceRow>> lastKnown(
       RemoteCluster cluster, List<Source> sources, Invocation invocation) {
     try {
-      if (cluster.login() == null) {
+      if (cluster.authenticateRequest() == null) {
         return Optional.of(read(cluster, sources, Consistency.SERIALIZABLE, invocation));
       }
       // Reading keys requires a token, and issuing one requires a leader.
@@ -156,7 +156,7 @@ public final class ServicesCommand extends ClientCommand {
         invocation.noteIgnored("--catalogue-prefixes", "the member's own catalog is listed");
       }
       return Optional.of(instances.stream().map(InstanceRow::fromApi).toList());
-    } catch (MooringException | StartException e) {
+    } catch (MooringException | StartupException e) {
       return Optional.empty(); // the caller reports the first failure
     }
   }
@@ -172,7 +172,8 @@ public final class ServicesCommand extends ClientCommand {
     } else if (json()) {
       sorted.forEach(row -> invocation.out().println(SafeText.json(row.json())));
     } else {
-      Table table = new Table("SERVICE", "ID", "STATUS", "ENDPOINTS", "VERSION", "ZONE", "WEIGHT");
+      TextTable table =
+          new TextTable("SERVICE", "ID", "STATUS", "ENDPOINTS", "VERSION", "ZONE", "WEIGHT");
       sorted.forEach(row -> table.add(row.cells()));
       invocation.out().print(table);
     }
@@ -187,7 +188,7 @@ public final class ServicesCommand extends ClientCommand {
   private void noteIgnoredPrefixes(List<Source> sources, Invocation invocation) {
     List<Source> defaults = sources(List.of());
     for (Source source : sources) {
-      if (!defaults.contains(source) && !source.isIn(namespace.get().keys())) {
+      if (!defaults.contains(source) && !source.isFollowedIn(namespace.get().keys())) {
         invocation.noteIgnored(
             SafeText.of(source.prefix()) + " in --catalogue-prefixes",
             "only prefixes that start with / apply to a namespace");
@@ -210,7 +211,7 @@ public final class ServicesCommand extends ClientCommand {
 
   private List<InstanceRow> rows(CatalogueView view) {
     List<InstanceRow> rows = new ArrayList<>();
-    for (var services = view.servicesIn(namespace.get()); services.next(); ) {
+    for (var services = view.serviceCursor(namespace.get()); services.next(); ) {
       Service service = services.value();
       if (name == null || name.equals(service.name())) {
         for (var instances = service.instances().cursor(); instances.next(); ) {

@@ -3,8 +3,8 @@ package io.mooring.cli.revert;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.Values;
 import io.mooring.cli.revert.KeyChanges.Change;
 import io.mooring.client.Bytes;
 import io.mooring.client.Get;
@@ -50,17 +50,17 @@ public final class HistoryCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    long most = Values.number("limit", limit, 0, Long.MAX_VALUE);
+    long maxChanges = OptionValues.number("limit", limit, 0, Long.MAX_VALUE);
     Bytes key = namespace.key(name);
     KeyChanges changes = new KeyChanges(cluster, key, invocation.err());
     Get count = Get.of(KeyRange.key(key)).countOnly();
     Change change = changes.lastUpTo(cluster.client().blocking().execute(count).revision());
     if (change == null) {
-      invocation.err().println("mooring: " + changes.noneKept());
+      invocation.err().println("mooring: " + changes.notFoundMessage());
       return NOT_FOUND;
     }
     for (long shown = 0; change != null; shown++) {
-      if (most > 0 && shown == most) {
+      if (maxChanges > 0 && shown == maxChanges) {
         invocation.err().println("mooring: older changes are not shown; use --limit 0 to list all");
         break;
       }

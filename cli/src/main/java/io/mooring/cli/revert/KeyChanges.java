@@ -5,7 +5,7 @@ import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchProgressRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.SafeText;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
@@ -15,7 +15,7 @@ import io.mooring.client.KeyValue;
 import io.mooring.client.MooringException;
 import io.mooring.client.internal.Internals;
 import io.mooring.client.internal.Rpc;
-import io.mooring.client.internal.Stream;
+import io.mooring.client.internal.StreamingCall;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.io.PrintStream;
 import java.util.NavigableSet;
@@ -65,7 +65,7 @@ final class KeyChanges {
   }
 
   /** Returns the message for a key that has no retained versions. */
-  String noneKept() {
+  String notFoundMessage() {
     String none =
         "no such key, and no earlier version of it was found: " + SafeText.of(key.toArray());
     return isCompacted()
@@ -109,7 +109,7 @@ final class KeyChanges {
   }
 
   private NavigableSet<Long> readDeletions(long upTo) {
-    if (!tellsWhenAWatchHasCaughtUp()) {
+    if (!supportsOrderedProgress()) {
       err.println(
           "mooring: deletions and the versions before them are omitted; listing them requires"
               + " etcd 3.4.31, 3.5.13 or later");
@@ -126,7 +126,7 @@ final class KeyChanges {
     }
   }
 
-  private boolean tellsWhenAWatchHasCaughtUp() {
+  private boolean supportsOrderedProgress() {
     try {
       return Internals.ordersProgress(
           BlockingClient.await(cluster.client().cluster().status()).version());
@@ -142,7 +142,7 @@ final class KeyChanges {
    * A watch that ends as soon as it has caught up. The client's regular watches request progress
    * only every few seconds. The observer methods run on the event loop.
    */
-  private final class Replay implements Stream.Observer<WatchResponse> {
+  private final class Replay implements StreamingCall.Observer<WatchResponse> {
 
     final NavigableSet<Long> revisions = new TreeSet<>();
     private final CompletableFuture<Long> result = new CompletableFuture<>();
@@ -168,7 +168,7 @@ final class KeyChanges {
         stream.send(WatchRequest.newBuilder().setCreateRequest(create).build());
         while (!result.isDone()) {
           if (System.nanoTime() - deadlineNs > 0) {
-            throw new StartException(
+            throw new StartupException(
                 "timed out searching for deletions of the key; increase --command-timeout");
           }
           if (created) {

@@ -1,7 +1,7 @@
 package io.mooring.cli.revert;
 
-import io.mooring.cli.revert.Difference.Action;
-import io.mooring.cli.revert.Difference.Version;
+import io.mooring.cli.revert.KeyDifference.Action;
+import io.mooring.cli.revert.KeyDifference.Version;
 import io.mooring.client.Bytes;
 import io.mooring.client.KeyRange;
 import io.mooring.client.MooringException;
@@ -33,7 +33,8 @@ import java.util.stream.Stream;
  */
 final class ProtectedKeys {
 
-  // Duplicated from the Consul API's OwnKeys, which is only a run-time dependency of this module.
+  // Duplicated from the Consul API's ConsulKeys, which is only a run-time dependency of this
+  // module.
   private static final String CONSUL_RECORDS = "/mooring/consul/";
   private static final String CONSUL_METAS = CONSUL_RECORDS + "meta";
   private static final String CONSUL_VALUES = "/consul/kv/";
@@ -62,14 +63,14 @@ final class ProtectedKeys {
   private final Map<String, Records> recordsByDirectory = new HashMap<>();
 
   /**
-   * Both states must include the {@link #isOwnRecord internal records}, regardless of the range
-   * being reverted.
+   * Both states must include the {@link #isInternalRecord internal records}, regardless of the
+   * range being reverted.
    */
   ProtectedKeys(State current, State earlier) {
     this.states = List.of(current, earlier);
   }
 
-  static boolean isOwnRecord(Bytes key) {
+  static boolean isInternalRecord(Bytes key) {
     String text = key.toString();
     NamespaceKeys namespace = NamespaceKeys.ofKey(text);
     String root = namespace.root();
@@ -78,9 +79,9 @@ final class ProtectedKeys {
   }
 
   /** Returns the difference with a skip action if its key is protected, or else unchanged. */
-  Difference protect(Difference difference) {
+  KeyDifference protect(KeyDifference difference) {
     Bytes key = difference.key();
-    if (isOwnRecord(key)) {
+    if (isInternalRecord(key)) {
       return difference.with(Action.SKIP_OWN);
     }
     if (!difference.action().writes()) {

@@ -2,15 +2,15 @@ package io.mooring.cli.revert;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.backup.BackupKeys;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.RangeOptions;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
-import io.mooring.cli.revert.Difference.Action;
-import io.mooring.cli.revert.Difference.Version;
+import io.mooring.cli.revert.KeyDifference.Action;
+import io.mooring.cli.revert.KeyDifference.Version;
 import io.mooring.cli.revert.ProtectedKeys.State;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
@@ -110,7 +110,7 @@ public final class RevertCommand extends ClientCommand {
     KeyChanges changes = new KeyChanges(cluster, range.start(), invocation.err());
     KeyChanges.Change last = changes.lastUpTo(revision);
     if (last == null) {
-      invocation.err().println("mooring: " + changes.noneKept());
+      invocation.err().println("mooring: " + changes.notFoundMessage());
       return NOT_FOUND;
     }
     toRevision = Long.toString(last.revision() - 1);
@@ -132,14 +132,14 @@ public final class RevertCommand extends ClientCommand {
       long revision,
       Invocation invocation) {
     State current = stateAt(store, revision);
-    List<Difference> differences =
-        Difference.between(current.scan(keys.range()), earlierKeys, deleteNewer).stream()
+    List<KeyDifference> differences =
+        KeyDifference.between(current.scan(keys.range()), earlierKeys, deleteNewer).stream()
             .map(new ProtectedKeys(current, earlier)::protect)
             .toList();
-    List<Difference> changes = differences.stream().filter(it -> it.action().writes()).toList();
+    List<KeyDifference> changes = differences.stream().filter(it -> it.action().writes()).toList();
     differences.stream()
         .filter(it -> !apply || !it.action().writes())
-        .forEach(it -> show(invocation, it, it.action().word()));
+        .forEach(it -> show(invocation, it, it.action().label()));
     noteUntouched(differences, invocation.err());
     if (changes.isEmpty()) {
       invocation.err().println("mooring: nothing to revert");
@@ -157,10 +157,10 @@ public final class RevertCommand extends ClientCommand {
   private State readEarlier(BlockingClient store, KeyRange range) {
     if (backup == null) {
       return stateAt(
-          store, Values.number("to-revision", String.valueOf(toRevision), 1, Long.MAX_VALUE));
+          store, OptionValues.number("to-revision", String.valueOf(toRevision), 1, Long.MAX_VALUE));
     }
     try {
-      Predicate<Bytes> wanted = key -> range.contains(key) || ProtectedKeys.isOwnRecord(key);
+      Predicate<Bytes> wanted = key -> range.contains(key) || ProtectedKeys.isInternalRecord(key);
       List<Version> versions =
           BackupKeys.read(backup, key -> wanted.test(Bytes.of(key.toByteArray()))).stream()
               .map(
@@ -173,7 +173,7 @@ public final class RevertCommand extends ClientCommand {
               .toList();
       return part -> versions.stream().filter(it -> part.contains(it.key())).iterator();
     } catch (IOException e) {
-      throw new StartException("revert: " + backup + ": " + e.getMessage());
+      throw new StartupException("revert: " + backup + ": " + e.getMessage());
     }
   }
 
@@ -182,14 +182,14 @@ public final class RevertCommand extends ClientCommand {
   }
 
   private void write(
-      BlockingClient store, List<Difference> changes, long revision, Invocation invocation) {
+      BlockingClient store, List<KeyDifference> changes, long revision, Invocation invocation) {
     PrintStream err = invocation.err();
     RevertWriter writer =
         new RevertWriter(
             store,
             change -> {
               written++;
-              show(invocation, change, change.action().word());
+              show(invocation, change, change.action().label());
             },
             change -> {
               conflicts++;
@@ -219,7 +219,7 @@ public final class RevertCommand extends ClientCommand {
     }
   }
 
-  private static void noteUntouched(List<Difference> differences, PrintStream err) {
+  private static void noteUntouched(List<KeyDifference> differences, PrintStream err) {
     for (Action action : Action.values()) {
       long number = differences.stream().filter(it -> it.action() == action).count();
       String keys = count(number);
@@ -243,7 +243,7 @@ public final class RevertCommand extends ClientCommand {
     return keys == 1 ? "1 key" : keys + " keys";
   }
 
-  private void show(Invocation invocation, Difference difference, String word) {
+  private void show(Invocation invocation, KeyDifference difference, String word) {
     JsonObject object = SafeText.put(JsonObject.of("action", word), "key", difference.key());
     String text = word + " " + SafeText.of(difference.key().toArray());
     if (difference.action().writes() && !word.equals("conflict")) {
@@ -261,8 +261,8 @@ public final class RevertCommand extends ClientCommand {
   }
 
   @Override
-  protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
-    return switch (refusal) {
+  protected @Nullable String explain(EtcdError rejection, RemoteCluster cluster) {
+    return switch (rejection) {
       case COMPACTED ->
           backup == null && toRevision != null
               ? "revision " + toRevision + " has been compacted; use a backup: --from FILE"

@@ -35,11 +35,11 @@ final class RevertWriter {
   private static final long BATCH_BYTES = 1 << 20;
 
   private final BlockingClient store;
-  private final Consumer<Difference> onWritten;
-  private final Consumer<Difference> onConflict;
+  private final Consumer<KeyDifference> onWritten;
+  private final Consumer<KeyDifference> onConflict;
 
   RevertWriter(
-      BlockingClient store, Consumer<Difference> onWritten, Consumer<Difference> onConflict) {
+      BlockingClient store, Consumer<KeyDifference> onWritten, Consumer<KeyDifference> onConflict) {
     this.store = store;
     this.onWritten = onWritten;
     this.onConflict = onConflict;
@@ -51,7 +51,7 @@ final class RevertWriter {
    * @throws MooringException if a call fails; changes already reported as written are not rolled
    *     back
    */
-  void write(List<Difference> changes) {
+  void write(List<KeyDifference> changes) {
     if (changes.isEmpty()) {
       return;
     }
@@ -60,7 +60,7 @@ final class RevertWriter {
         commit(changes);
         return;
       } catch (MooringException e) {
-        requireTooLarge(e, changes);
+        rethrowUnlessSplittable(e, changes);
       }
     }
     int from = 0;
@@ -71,7 +71,7 @@ final class RevertWriter {
     }
   }
 
-  private static int endOfBatch(List<Difference> changes, int from) {
+  private static int endOfBatch(List<KeyDifference> changes, int from) {
     long bytes = bytes(changes.get(from));
     int to = from + 1;
     while (to < changes.size() && to - from < BATCH_KEYS) {
@@ -84,21 +84,22 @@ final class RevertWriter {
     return to;
   }
 
-  private void writeBatch(List<Difference> batch) {
-    List<Difference> rest = batch;
+  private void writeBatch(List<KeyDifference> batch) {
+    List<KeyDifference> rest = batch;
     try {
       while (!rest.isEmpty()) {
         rest = commit(rest);
       }
     } catch (MooringException e) {
-      requireTooLarge(e, rest);
+      rethrowUnlessSplittable(e, rest);
       writeBatch(rest.subList(0, rest.size() / 2));
       writeBatch(rest.subList(rest.size() / 2, rest.size()));
     }
   }
 
   /** Rethrows a failure, unless smaller transactions may succeed. */
-  private static void requireTooLarge(MooringException failure, List<Difference> changes) {
+  private static void rethrowUnlessSplittable(
+      MooringException failure, List<KeyDifference> changes) {
     if (failure.reason() != MooringException.Reason.INVALID_REQUEST || changes.size() == 1) {
       throw failure;
     }
@@ -109,7 +110,7 @@ final class RevertWriter {
    *
    * @return the changes that were not written only because other keys had conflicts
    */
-  private List<Difference> commit(List<Difference> changes) {
+  private List<KeyDifference> commit(List<KeyDifference> changes) {
     List<Get> reads =
         changes.stream().map(it -> Get.of(KeyRange.key(it.key())).keysOnly()).toList();
     TxnResult result =
@@ -121,7 +122,7 @@ final class RevertWriter {
       changes.forEach(onWritten);
       return List.of();
     }
-    List<Difference> heldBack = new ArrayList<>();
+    List<KeyDifference> heldBack = new ArrayList<>();
     for (int i = 0; i < changes.size(); i++) {
       List<KeyValue> found = result.result(reads.get(i)).keyValues();
       long modRevision = found.isEmpty() ? 0 : found.get(0).modRevision();
@@ -134,11 +135,11 @@ final class RevertWriter {
     return heldBack;
   }
 
-  private static Compare unchanged(Difference change) {
+  private static Compare unchanged(KeyDifference change) {
     return Compare.modRevision(KeyRange.key(change.key())).isEqualTo(change.modRevision());
   }
 
-  private static Op<?> operation(Difference change) {
+  private static Op<?> operation(KeyDifference change) {
     Bytes value = change.earlier();
     return value == null ? Delete.of(KeyRange.key(change.key())) : Put.of(change.key(), value);
   }
@@ -147,7 +148,7 @@ final class RevertWriter {
    * Estimates a change's size in a request. The key appears three times: in the comparison, the
    * write, and the read that identifies conflicts.
    */
-  private static long bytes(Difference change) {
+  private static long bytes(KeyDifference change) {
     Bytes value = change.earlier();
     return 3L * change.key().size() + (value == null ? 0 : value.size());
   }

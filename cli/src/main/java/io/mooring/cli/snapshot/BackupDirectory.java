@@ -80,7 +80,7 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
    *
    * @return an empty list if deleting all candidates would not free enough space
    */
-  List<Path> toFree(long missingBytes, Retention retention) throws IOException {
+  List<Path> selectToFreeSpace(long missingBytes, Retention retention) throws IOException {
     List<Path> newestFirst = older().stream().map(Backup::file).toList();
     if (newestFirst.isEmpty()) {
       return List.of();
@@ -110,7 +110,7 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
   /**
    * Returns the number of backups that are kept because their revision exceeds the new backup's.
    */
-  long countAhead() throws IOException {
+  long countWithHigherRevision() throws IOException {
     return list().stream().filter(it -> it.revision > revision).count();
   }
 

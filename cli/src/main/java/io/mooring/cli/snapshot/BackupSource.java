@@ -31,14 +31,14 @@ record BackupSource(String endpoint, long clusterId, long revision, boolean upTo
   /**
    * Returns the first endpoint that is up to date, or else the one with the highest revision.
    *
-   * @throws io.mooring.base.StartException if no endpoint responds
+   * @throws io.mooring.base.StartupException if no endpoint responds
    */
   static BackupSource choose(RemoteCluster cluster) {
     BackupSource best = null;
     MooringException failure = null;
     for (String endpoint : cluster.endpoints()) {
       try {
-        BackupSource source = ask(cluster, endpoint);
+        BackupSource source = query(cluster, endpoint);
         if (source.upToDate) {
           return source;
         }
@@ -55,7 +55,7 @@ record BackupSource(String endpoint, long clusterId, long revision, boolean upTo
     return best;
   }
 
-  private static BackupSource ask(RemoteCluster cluster, String endpoint) {
+  private static BackupSource query(RemoteCluster cluster, String endpoint) {
     MemberStatus status = await(cluster.client().cluster().status(endpoint));
     try {
       var read = Call.of(Rpc.RANGE, ANY_READ).at(endpoint).timeout(READ_TIMEOUT);

@@ -2,12 +2,12 @@ package io.mooring.cli.snapshot;
 
 import io.mooring.backup.BackupFile;
 import io.mooring.backup.DatabaseLoader.Revisions;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.process.Program;
+import io.mooring.cli.process.ProgramInfo;
 import io.mooring.config.EngineOptions;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
@@ -137,8 +137,8 @@ final class RestoreCommand implements Command {
           "mooring: initial-memory-map-size is accepted but has no effect:"
               + " not applicable to Mooring");
     }
-    NodeConfig config = member(invocation.environment());
-    invocation.warnOfUnknownSettings(config);
+    NodeConfig config = readConfig(invocation.environment());
+    invocation.warnAboutUnknownSettings(config);
     noteOptionsOfOtherEngines(config, invocation);
     long startedNs = System.nanoTime();
     byte[] digest = digest();
@@ -226,7 +226,7 @@ final class RestoreCommand implements Command {
   }
 
   /** Builds the restored member's configuration from the options that are also server flags. */
-  private NodeConfig member(Map<String, String> environment) {
+  private NodeConfig readConfig(Map<String, String> environment) {
     Map<String, String> flags = new HashMap<>();
     BiConsumer<String, @Nullable String> set =
         (flag, value) -> flags.compute(flag, (same, old) -> value);
@@ -240,9 +240,9 @@ final class RestoreCommand implements Command {
     set.accept("initial-cluster-token", token);
     set.accept("initial-advertise-peer-urls", peerUrls);
     // etcdutl ignores ETCD_ variables, and scripts rely on that on machines that set them.
-    boolean asAtStart = configFile != null || Settings.hasOwnVariable(environment);
-    Settings settings = Settings.resolve(flags, asAtStart ? environment : Map.of());
-    NodeConfig config = NodeConfig.read(settings, Program.engineNames());
+    boolean useEnvironment = configFile != null || Settings.hasMooringVariable(environment);
+    Settings settings = Settings.resolve(flags, useEnvironment ? environment : Map.of());
+    NodeConfig config = NodeConfig.read(settings, ProgramInfo.engineNames());
     if (config.cluster().srv() != null || config.cluster().discovery() != null) {
       throw UsageException.invalid(
           "snapshot restore: member discovery is not supported; instead of the configuration"
@@ -256,12 +256,12 @@ final class RestoreCommand implements Command {
     try {
       BackupFile.checkIsBackup(file);
     } catch (IOException e) {
-      throw refuse(e);
+      throw fileError(e);
     }
   }
 
-  private StartException refuse(IOException fault) {
-    return new StartException("snapshot restore: " + file + ": " + fault.getMessage());
+  private StartupException fileError(IOException fault) {
+    return new StartupException("snapshot restore: " + file + ": " + fault.getMessage());
   }
 
   private byte[] digest() {
@@ -272,7 +272,7 @@ final class RestoreCommand implements Command {
       }
       return digest;
     } catch (IOException e) {
-      throw refuse(e);
+      throw fileError(e);
     }
   }
 

@@ -2,13 +2,13 @@ package io.mooring.cli.snapshot;
 
 import io.mooring.backup.BackupFile;
 import io.mooring.backup.BackupStatus;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.ConnectionOptions;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.MemberText;
+import io.mooring.cli.command.MemberFormat;
+import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.command.Values;
 import io.mooring.cli.snapshot.BackupDirectory.Retention;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.io.IOException;
@@ -40,7 +40,7 @@ final class SaveCommand implements Command {
    * How long the member may stall once it has started sending. Before that, it only has to respond
    * to status calls.
    */
-  private static final Duration SILENCE = Duration.ofMinutes(2);
+  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(2);
 
   @Parameters(
       paramLabel = "FILE",
@@ -76,10 +76,10 @@ final class SaveCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    long keep = keepText == null ? 0 : Values.number("keep", keepText, 1, Long.MAX_VALUE);
+    long keep = keepText == null ? 0 : OptionValues.number("keep", keepText, 1, Long.MAX_VALUE);
     Retention retention =
-        new Retention(keep, Values.number("keep-daily", keepDailyText, 0, Long.MAX_VALUE));
-    long minFreePercent = Values.number("min-free", minFreeText, 0, 100);
+        new Retention(keep, OptionValues.number("keep-daily", keepDailyText, 0, Long.MAX_VALUE));
+    long minFreePercent = OptionValues.number("min-free", minFreeText, 0, 100);
     if (keep == 0 && (retention.days() > 0 || minFreePercent > 0)) {
       throw UsageException.syntax("snapshot save: --keep-daily and --min-free require --keep");
     }
@@ -103,13 +103,13 @@ final class SaveCommand implements Command {
     LongConsumer makeRoom =
         keep > 0 ? bytes -> rotation.makeRoom(bytes, source.upToDate()) : bytes -> {};
     try (RemoteCluster member = connection.openAt(invocation, source.endpoint())) {
-      BackupSave.run(
+      BackupSaver.run(
           file,
           member,
           invocation.out(),
           invocation.err(),
-          SILENCE,
-          BackupSave.Wait.REAL,
+          IDLE_TIMEOUT,
+          BackupSaver.Wait.REAL,
           makeRoom);
     }
     // A load balancer may have routed the download to a different member than the chosen one.
@@ -137,7 +137,7 @@ final class SaveCommand implements Command {
     } catch (IOException e) {
       Path aside = file.resolveSibling(file.getFileName() + ".damaged");
       Path named = file.toFile().renameTo(aside.toFile()) ? aside : file;
-      throw new StartException("snapshot save: " + named + ": " + e.getMessage());
+      throw new StartupException("snapshot save: " + named + ": " + e.getMessage());
     }
   }
 
@@ -149,7 +149,7 @@ final class SaveCommand implements Command {
      * Frees disk space before the new backup is written.
      *
      * @param upToDate false if the new backup may be stale, in which case nothing is deleted for it
-     * @throws StartException if the backup cannot fit, in which case nothing is deleted
+     * @throws StartupException if the backup cannot fit, in which case nothing is deleted
      */
     void makeRoom(long fileBytes, boolean upToDate) {
       try {
@@ -157,14 +157,15 @@ final class SaveCommand implements Command {
         if (missingBytes <= 0) {
           return;
         }
-        List<Path> displaced = upToDate ? directory.toFree(missingBytes, retention) : List.of();
+        List<Path> displaced =
+            upToDate ? directory.selectToFreeSpace(missingBytes, retention) : List.of();
         if (displaced.isEmpty()) {
-          throw new StartException(
+          throw new StartupException(
               "not enough disk space in %s: %s more is needed for a backup of %s%s, and %s"
                   .formatted(
                       directory.path(),
-                      MemberText.size(missingBytes),
-                      MemberText.size(fileBytes),
+                      MemberFormat.size(missingBytes),
+                      MemberFormat.size(fileBytes),
                       minFreePercent > 0 ? " with --min-free " + minFreePercent : "",
                       upToDate
                           ? "deleting old backups would not free enough. Free up space or"
@@ -181,7 +182,7 @@ final class SaveCommand implements Command {
         }
         delete(displaced);
       } catch (IOException e) {
-        throw new StartException("cannot free space for the backup: " + e);
+        throw new StartupException("cannot free space for the backup: " + e);
       }
     }
 
@@ -204,7 +205,7 @@ final class SaveCommand implements Command {
     void prune() {
       try {
         delete(directory.surplus(retention));
-        long ahead = directory.countAhead();
+        long ahead = directory.countWithHigherRevision();
         if (ahead > 0) {
           invocation
               .err()
@@ -214,7 +215,7 @@ final class SaveCommand implements Command {
                   ahead);
         }
       } catch (IOException e) {
-        throw new StartException("snapshot save: cannot delete old backups: " + e);
+        throw new StartupException("snapshot save: cannot delete old backups: " + e);
       }
     }
 

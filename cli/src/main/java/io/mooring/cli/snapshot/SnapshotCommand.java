@@ -9,5 +9,5 @@ import picocli.CommandLine;
 @CommandLine.Command(
     name = "snapshot",
     description = "Save, verify and restore Mooring and etcd backups.",
-    subcommands = {SaveCommand.class, StatusCommand.class, RestoreCommand.class})
+    subcommands = {SaveCommand.class, SnapshotStatusCommand.class, RestoreCommand.class})
 public final class SnapshotCommand {}

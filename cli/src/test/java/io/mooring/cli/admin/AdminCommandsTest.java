@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.api.etcdserverpb.AlarmRequest;
 import io.mooring.api.etcdserverpb.AlarmResponse;
 import io.mooring.api.etcdserverpb.AlarmType;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.Terminal;
 import io.mooring.testing.TestCluster;
 import io.mooring.testing.Tools;
@@ -67,7 +67,7 @@ class AdminCommandsTest {
         () -> {
           try {
             return terminal.run("member promote " + name) == 0;
-          } catch (StartException lagging) {
+          } catch (StartupException lagging) {
             return false;
           }
         });

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.os.FileOps;
 import io.mooring.cli.Terminal;
-import io.mooring.damage.Damage;
+import io.mooring.damage.Corruption;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.MemberFolder;
@@ -33,7 +33,7 @@ class VerifyCommandTest {
 
   @ParameterizedTest
   @CsvSource({"engine-1, a record in, STORE", "log, .seg is corrupted, LOG"})
-  void findsDamageAndRemovesOnlyTheMarkOfAStore(String folder, String finding, Damage.Kind kind)
+  void findsDamageAndRemovesOnlyTheMarkOfAStore(String folder, String finding, Corruption.Kind kind)
       throws IOException {
     try (TestNode node = TestNode.start(directory, "lmdb")) {
       terminal.output("put key " + VALUE, "--endpoints=127.0.0.1:" + node.clientPort());
@@ -47,9 +47,9 @@ class VerifyCommandTest {
 
     replace(folder, damaged, VALUE);
     FormatFile format = Objects.requireNonNull(MemberFolder.format(directory));
-    assertThat(format.mark()).isNull();
+    assertThat(format.corruptionMarker()).isNull();
     try (DataDirectory opened = DataDirectory.open(directory, format)) {
-      opened.mark(new Damage(kind, finding), 1);
+      opened.markCorrupt(new Corruption(kind, finding), 1);
     }
     assertThatThrownBy(() -> TestNode.start(directory, "lmdb"))
         .hasMessageContaining("marked as corrupted");

@@ -7,7 +7,7 @@ import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.mooring.api.internalpb.AuthCommand;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.Terminal;
 import io.mooring.cli.command.UsageException;
 import io.mooring.testing.RawClient;
@@ -64,7 +64,7 @@ class WhoCanTest {
       assertThat(run(node.clientPort(), "--from-key", "b")).isEqualTo(onlyRoot);
       assertThat(run(node.clientPort(), "c")).isEqualTo(onlyRoot);
       assertThatThrownBy(() -> run(node.clientPort(), "--user", "root:x", "a"))
-          .isInstanceOf(StartException.class)
+          .isInstanceOf(StartupException.class)
           .hasMessageContaining("invalid user ID or password");
     }
   }

@@ -3,7 +3,7 @@ package io.mooring.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.Terminal;
 import io.mooring.cli.command.UsageException;
 import java.io.IOException;
@@ -161,7 +161,7 @@ class ClusterOptionsTest {
 
     ProcessHandle self = ProcessHandle.current();
     Files.writeString(
-        cluster.member(2).processFile(),
+        cluster.member(2).pidFile(),
         self.pid() + " " + self.info().startInstant().orElse(Instant.EPOCH));
     assertThat(LocalCluster.defaultEndpoints(directory))
         .hasValue("http://127.0.0.1:2379,http://127.0.0.1:22379");
@@ -176,16 +176,17 @@ class ClusterOptionsTest {
   void suggestedCommandsNameAllMembersAndTheDirectory() {
     LocalCluster cluster =
         new LocalCluster(Path.of("/ann's data"), List.of("lmdb", "lmdb"), 7, List.of());
-    assertThat(cluster.command("status"))
+    assertThat(cluster.clientCommand("status"))
         .isEqualTo("mooring status --endpoints http://127.0.0.1:2386,http://127.0.0.1:22386");
-    assertThat(cluster.control("stop")).isEqualTo("mooring cluster stop --dir '/ann'\\''s data'");
+    assertThat(cluster.clusterCommand("stop"))
+        .isEqualTo("mooring cluster stop --dir '/ann'\\''s data'");
   }
 
   private void assertDiffers(String what, String... arguments) {
     List<String> words = new ArrayList<>(List.of("start", "--dir=" + directory));
     words.addAll(List.of(arguments));
     assertThatThrownBy(() -> new Terminal().run("cluster", words))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining(directory + " contains a cluster " + what);
   }
 
@@ -219,7 +220,8 @@ class ClusterOptionsTest {
   void etcdctlUsesAllMembersUnlessACommandHasEndpoints() throws Exception {
     Path etcdctl = Files.writeString(directory.resolve("etcdctl"), "#!/bin/sh\nenv; echo \"$*\"\n");
     assertThat(etcdctl.toFile().setExecutable(true)).isTrue();
-    String lines = new LocalCluster(directory, List.of("lmdb", "lmdb"), 7, List.of()).shellLines();
+    String lines =
+        new LocalCluster(directory, List.of("lmdb", "lmdb"), 7, List.of()).etcdctlShellSetup();
     String all = "--endpoints=http://127.0.0.1:2386,http://127.0.0.1:22386 ";
     assertThat(shell(lines + "etcdctl put 'a b' c")).endsWith(all + "put a b c\n");
     assertThat(shell(lines + "etcdctl --endpoints=x get a")).endsWith("\n--endpoints=x get a\n");

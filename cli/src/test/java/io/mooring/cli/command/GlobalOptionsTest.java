@@ -39,9 +39,10 @@ class GlobalOptionsTest {
 
   @Test
   void startMayFollowAGlobalOption() {
-    assertThat(GlobalOptions.startFirst(List.of("--certs-dir", "start", "start", "--name", "a")))
+    assertThat(
+            GlobalOptions.moveStartToFront(List.of("--certs-dir", "start", "start", "--name", "a")))
         .containsExactly("start", "--certs-dir", "start", "--name", "a");
-    assertThat(GlobalOptions.startFirst(List.of("--name", "start")))
+    assertThat(GlobalOptions.moveStartToFront(List.of("--name", "start")))
         .containsExactly("--name", "start");
   }
 

@@ -3,7 +3,7 @@ package io.mooring.cli.importing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.Terminal;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -18,7 +18,7 @@ class ImportCommandTest {
   void aSourceThatDoesNotAnswerIsAnErrorAtTheStart() throws IOException {
     String source = freeAddress();
     assertThatThrownBy(() -> terminal.run("import", "--endpoints", source, "--to", "127.0.0.1:1"))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining(source);
     assertThat(terminal.out()).isEmpty();
   }
@@ -27,7 +27,7 @@ class ImportCommandTest {
   void optionsThatTheTargetDoesNotUseAreNamed() throws IOException {
     String line = "import --endpoints %s --to %s --to-cert a --to-key b --to-password c";
     String command = line.formatted(freeAddress(), freeAddress());
-    assertThatThrownBy(() -> terminal.run(command)).isInstanceOf(StartException.class);
+    assertThatThrownBy(() -> terminal.run(command)).isInstanceOf(StartupException.class);
     assertThat(terminal.ignoredOptions()).containsExactly("--to-cert", "--to-key", "--to-password");
   }
 

@@ -65,9 +65,9 @@ class RevisionRequestTest {
 
   @Test
   void onlyDeletesInTheOrderOfKeysCanBeThoseOfARange() {
-    assertThat(RevisionRequest.deletesInOrder(List.of(delete("a"), delete("b")))).isTrue();
-    assertThat(RevisionRequest.deletesInOrder(List.of(delete("b"), delete("a")))).isFalse();
-    assertThat(RevisionRequest.deletesInOrder(List.of(delete("a"), put("b")))).isFalse();
+    assertThat(RevisionRequest.looksLikeRangeDelete(List.of(delete("a"), delete("b")))).isTrue();
+    assertThat(RevisionRequest.looksLikeRangeDelete(List.of(delete("b"), delete("a")))).isFalse();
+    assertThat(RevisionRequest.looksLikeRangeDelete(List.of(delete("a"), put("b")))).isFalse();
   }
 
   /** Counts as a server does: the operations of all levels above one reduce its limit. */

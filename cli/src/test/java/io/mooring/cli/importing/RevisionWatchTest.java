@@ -3,7 +3,7 @@ package io.mooring.cli.importing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.importing.RevisionWatch.Revision;
 import io.mooring.client.Delete;
 import io.mooring.member.bootstrap.RemoteCluster;
@@ -29,7 +29,7 @@ class RevisionWatchTest {
     source =
         new RemoteCluster(
             Map.of("endpoints", "127.0.0.1:" + member.wire.port()), Duration.ofSeconds(30));
-    first = StoreFollower.newestRevision(source) + 1;
+    first = StoreReplicator.currentRevision(source) + 1;
   }
 
   @AfterEach
@@ -48,7 +48,7 @@ class RevisionWatchTest {
     try (RevisionWatch unread = new RevisionWatch(source, first)) {
       for (int i = 0; i < 100; i++) {
         member.put("key" + i, "v".repeat(30_000));
-        assertThat(StoreFollower.newestRevision(source)).isEqualTo(first + i);
+        assertThat(StoreReplicator.currentRevision(source)).isEqualTo(first + i);
       }
       source.client().blocking().execute(Delete.prefix("key"));
       for (int i = 0; i < 100; i++) {
@@ -66,7 +66,7 @@ class RevisionWatchTest {
     source.await(source.client().compact(first + 1));
     try (RevisionWatch watch = new RevisionWatch(source, first)) {
       assertThatThrownBy(() -> next(watch))
-          .isExactlyInstanceOf(StartException.class)
+          .isExactlyInstanceOf(StartupException.class)
           .hasMessageContainingAll("compacted", "" + (first + 1), "Start over with a new backup");
     }
   }

@@ -61,7 +61,7 @@ class WritePipelineTest {
     assertThat(make(WritePipeline.request(first, null))).isTrue();
     assertThat(make(WritePipeline.request(second, first))).isTrue();
     assertThat(make(WritePipeline.request(second, first))).isFalse();
-    assertThat(StoreFollower.newestRevision(target)).isEqualTo(3);
+    assertThat(StoreReplicator.currentRevision(target)).isEqualTo(3);
   }
 
   @Test
@@ -81,6 +81,6 @@ class WritePipelineTest {
     while (!pipeline.isEmpty()) {
       assertThat(pipeline.confirm()).isEqualTo(++confirmed);
     }
-    assertThat(confirmed).isEqualTo(999).isEqualTo(StoreFollower.newestRevision(target));
+    assertThat(confirmed).isEqualTo(999).isEqualTo(StoreReplicator.currentRevision(target));
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.Terminal;
 import io.mooring.cli.command.UsageException;
 import io.mooring.testing.Tools;
@@ -64,7 +64,7 @@ class HealthCommandTest {
   void errorsNameTheAddress() {
     member.stop(0);
     assertThatThrownBy(() -> run(url))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining(url + "/health is unreachable: Connection refused");
     assertThatThrownBy(() -> run("ftp://localhost"))
         .isInstanceOf(UsageException.class)

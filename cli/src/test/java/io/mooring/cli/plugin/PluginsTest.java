@@ -10,7 +10,7 @@ import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.ordered.OrderedEngine;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.Engines;
 import java.io.File;
@@ -198,7 +198,7 @@ class PluginsTest {
   @Test
   void theDefaultDirectoryIsInTheHomeOfTheProgram() {
     for (String jar : List.of("mooring.jar", "lib/mooring.jar", "cli/target/mooring.jar")) {
-      assertThat(PluginPath.directoryBeside(temp.resolve(jar))).isEqualTo(temp.resolve("plugins"));
+      assertThat(PluginPath.directoryFor(temp.resolve(jar))).isEqualTo(temp.resolve("plugins"));
     }
   }
 
@@ -217,7 +217,7 @@ class PluginsTest {
 
   private static void assertRefused(Path jar, String reason) {
     assertThatThrownBy(() -> Plugins.load(List.of(jar)))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageStartingWith("plug-in " + jar + ": " + reason)
         .hasMessageNotContaining("\n");
   }

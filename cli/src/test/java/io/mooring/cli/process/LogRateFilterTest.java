@@ -18,7 +18,7 @@ class LogRateFilterTest {
 
   @BeforeEach
   void endTheStart() {
-    filter.started();
+    filter.onStartupComplete();
   }
 
   private boolean written(String logger, String format, Object argument) {
@@ -50,15 +50,15 @@ class LogRateFilterTest {
   void theLinesOfAStartAreNotCounted() {
     filter = new LogRateFilter(() -> nowNs);
     assertThat(writtenOf(1_000, "added member {}")).isEqualTo(1_000);
-    filter.started();
+    filter.onStartupComplete();
     assertThat(writtenOf(1_000, "added member {}")).isEqualTo(LogRateFilter.LINES);
   }
 
   @Test
   void aStartWithoutEndCannotFillTheDisk() {
     filter = new LogRateFilter(() -> nowNs);
-    assertThat(writtenOf(2 * LogRateFilter.MAX_START_LINES, "refused {}"))
-        .isEqualTo(LogRateFilter.MAX_START_LINES + LogRateFilter.LINES);
+    assertThat(writtenOf(2 * LogRateFilter.MAX_STARTUP_LINES, "refused {}"))
+        .isEqualTo(LogRateFilter.MAX_STARTUP_LINES + LogRateFilter.LINES);
   }
 
   @Test

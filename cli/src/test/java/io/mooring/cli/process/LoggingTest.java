@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.testing.Covers;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.LogRotation;
 import io.mooring.config.NodeConfig.Logs;
 import io.mooring.config.NodeConfig.Logs.Format;
@@ -129,7 +129,7 @@ class LoggingTest {
               new Logs.Slow(1, 1),
               null);
       assertThatThrownBy(() -> Logging.install(logs))
-          .isInstanceOf(StartException.class)
+          .isInstanceOf(StartupException.class)
           .hasMessageStartingWith("cannot write the log to " + output + " (--log-outputs): ");
     }
   }

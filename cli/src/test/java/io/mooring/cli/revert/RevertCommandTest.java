@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.testing.Seed;
 import io.mooring.cli.Terminal;
-import io.mooring.cli.revert.Difference.Action;
+import io.mooring.cli.revert.KeyDifference.Action;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
 import io.mooring.client.Delete;
@@ -174,13 +174,14 @@ class RevertCommandTest {
   void aConflictHoldsBackAllOfOneTransactionButOnlyItselfAmongMany() {
     for (int keys : new int[] {TXN_OPS, 3 * TXN_OPS}) {
       String prefix = "c" + keys + "/";
-      List<Difference> changes = new ArrayList<>();
+      List<KeyDifference> changes = new ArrayList<>();
       for (int i = 0; i < keys; i++) {
-        changes.add(new Difference(Action.RESTORE, Bytes.of(prefix + i), null, Bytes.of("old"), 0));
+        changes.add(
+            new KeyDifference(Action.RESTORE, Bytes.of(prefix + i), null, Bytes.of("old"), 0));
       }
       store.put(prefix + 3, "theirs");
-      List<Difference> written = new ArrayList<>();
-      List<Difference> conflicts = new ArrayList<>();
+      List<KeyDifference> written = new ArrayList<>();
+      List<KeyDifference> conflicts = new ArrayList<>();
 
       new RevertWriter(store, written::add, conflicts::add).write(changes);
 

@@ -62,8 +62,8 @@ class BackupDirectoryTest {
     save(25);
     save(26);
     Retention retention = new Retention(3, 2);
-    assertThat(at(27).toFree(1, retention)).containsExactly(surplus);
-    assertThat(at(27).toFree(FILE_BYTES + 1, retention)).containsExactly(surplus, daily);
+    assertThat(at(27).selectToFreeSpace(1, retention)).containsExactly(surplus);
+    assertThat(at(27).selectToFreeSpace(FILE_BYTES + 1, retention)).containsExactly(surplus, daily);
   }
 
   @Test
@@ -72,14 +72,14 @@ class BackupDirectoryTest {
     save(2);
     Path damaged = saveDamaged(3);
     save(9); // of a cluster that has had a higher revision
-    assertThat(at(4).toFree(2 * FILE_BYTES, ALL)).containsExactly(oldest, damaged);
-    assertThat(at(4).toFree(2 * FILE_BYTES + 1, ALL)).isEmpty();
+    assertThat(at(4).selectToFreeSpace(2 * FILE_BYTES, ALL)).containsExactly(oldest, damaged);
+    assertThat(at(4).selectToFreeSpace(2 * FILE_BYTES + 1, ALL)).isEmpty();
   }
 
   @Test
   void theNewestStaysIfNoneCanBeVerified() throws Exception {
-    assertThat(at(3).toFree(1, ALL)).isEmpty();
+    assertThat(at(3).selectToFreeSpace(1, ALL)).isEmpty();
     saveDamaged(1);
-    assertThat(at(3).toFree(1, new Retention(1, 0))).isEmpty();
+    assertThat(at(3).selectToFreeSpace(1, new Retention(1, 0))).isEmpty();
   }
 }

@@ -23,7 +23,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.testing.Covers;
 import io.mooring.backup.bolt.BoltFiles;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.Terminal;
 import io.mooring.machine.Machine;
 import io.mooring.testing.RawClient;
@@ -575,14 +575,14 @@ class BackupRestoreTest {
 
   private void assertRefused(String... messages) {
     assertThatThrownBy(() -> restore("lmdb", "--data-dir=" + directory.resolve("data")))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContainingAll(messages);
   }
 
   private void assertRefusedWithoutHash(String message) {
     String data = "--data-dir=" + directory.resolve("data");
     assertThatThrownBy(() -> restore("lmdb", data, "--skip-hash-check"))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining(message);
   }
 

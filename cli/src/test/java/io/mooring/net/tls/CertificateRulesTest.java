@@ -224,11 +224,11 @@ class CertificateRulesTest {
     }
   }
 
-  private Tls tls(String name, TlsProvider provider) {
+  private TlsSupport tls(String name, TlsProvider provider) {
     Protocols protocols = new Protocols(Protocols.VERSIONS, Protocols.CIPHER_SUITES, provider);
     KeyFiles own = new KeyFiles(file(name + ".crt"), file(name + ".key"));
     Trust trust = new Trust(file("ca.crt"), null, List.of(), List.of(), false);
-    return new Tls(new TlsConfig(own, null, null, trust, protocols), Instant::now);
+    return new TlsSupport(new TlsConfig(own, null, null, trust, protocols), Instant::now);
   }
 
   private PemFile file(String name) {

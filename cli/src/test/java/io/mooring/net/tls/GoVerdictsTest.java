@@ -96,7 +96,7 @@ class GoVerdictsTest {
     boolean client = accepts(trusted, presented, ChainVerifier.Role.CLIENT);
     boolean server =
         accepts(trusted, presented, ChainVerifier.Role.SERVER)
-            && SubjectNames.isFor(presented.get(0), "localhost");
+            && SubjectNames.matchesHost(presented.get(0), "localhost");
     if (client) {
       return server ? "both" : "client";
     }

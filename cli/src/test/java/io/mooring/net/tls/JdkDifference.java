@@ -158,7 +158,7 @@ enum JdkDifference {
     NameConstraints constraints = parse(ca).constraints;
     String commonName = Objects.toString(SubjectNames.commonName(certificate), "");
     return constraints != null
-        && (constraints.hasOtherKinds()
+        && (constraints.hasUnsupportedTypes()
             || (parse(certificate).names.domains.isEmpty() && commonName.matches("[\\w.-]+")));
   }
 

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 final class Authenticator {
 
   private final Transport transport;
-  private final Settings settings;
+  private final ClientSettings settings;
   private @Nullable String token;
   private boolean loggingIn;
 
-  Authenticator(Transport transport, Settings settings) {
+  Authenticator(Transport transport, ClientSettings settings) {
     this.transport = transport;
     this.settings = settings;
     this.token = settings.user == null ? "" : null;

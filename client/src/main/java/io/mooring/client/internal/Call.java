@@ -27,7 +27,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   /** Whether the future completes on the event loop instead of a callback thread. */
   boolean onLoop;
 
-  /** Whether the call counts against {@link Settings#maxPendingCalls}. */
+  /** Whether the call counts against {@link ClientSettings#maxPendingCalls}. */
   boolean counted;
 
   /**
@@ -37,21 +37,21 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   @Nullable CompletableFuture<?> caller;
 
   /** The member that responded. */
-  @Nullable Endpoint answeredBy;
+  @Nullable Endpoint respondedBy;
 
   /** When the successful attempt started, in {@link System#nanoTime} terms. */
-  long answeredAttemptNs;
+  long respondedAttemptNs;
 
   private final Rpc<Q, R> method;
   private final Q request;
   private final Function<R, T> mapper;
   private final List<Attempt> attempts = new ArrayList<>(1);
   private final long createdNs = System.nanoTime();
-  private long patienceNs;
+  private long responseTimeoutNs;
   private long overdueNs;
   private boolean overdue;
   private boolean resendToSameMember;
-  private boolean impatient;
+  private boolean failIfUnresponsive;
   private boolean watchesCaller;
   private boolean mayBeApplied;
   private @Nullable MooringException error;
@@ -76,7 +76,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
 
   /** Returns a call that discards its response. */
   @SuppressWarnings("NullAway") // null is the only Void
-  public static <Q extends MessageLite, R extends MessageLite> Call<Q, R, Void> ignoring(
+  public static <Q extends MessageLite, R extends MessageLite> Call<Q, R, Void> withoutResult(
       Rpc<Q, R> rpc, Q request) {
     return new Call<>(rpc, request, response -> null);
   }
@@ -88,7 +88,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
 
   /** Overrides the client's timeout. */
   public Call<Q, R, T> timeout(Duration timeout) {
-    timeoutNs = Settings.nanos("the timeout", timeout);
+    timeoutNs = ClientSettings.nanos("the timeout", timeout);
     return this;
   }
 
@@ -96,8 +96,8 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
    * Makes a write fail with an unknown outcome as soon as its member is unresponsive, instead of at
    * the deadline.
    */
-  public Call<Q, R, T> impatient() {
-    impatient = true;
+  public Call<Q, R, T> failIfUnresponsive() {
+    failIfUnresponsive = true;
     return this;
   }
 
@@ -133,7 +133,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
    * be gone.
    */
   Call<Q, R, T> resendAfter(long delayNs) {
-    patienceNs = delayNs;
+    responseTimeoutNs = delayNs;
     resendToSameMember = true;
     return this;
   }
@@ -161,11 +161,11 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
       return;
     }
     Attempt attempt = new Attempt(connection, token);
-    if (patienceNs == 0) {
-      patienceNs = transport().settings.failoverNs;
+    if (responseTimeoutNs == 0) {
+      responseTimeoutNs = transport().settings.failoverNs;
     }
     overdue = false;
-    overdueNs = attempt.startedNs + patienceNs;
+    overdueNs = attempt.startedNs + responseTimeoutNs;
     attempts.add(attempt);
     transport().wakeAt(dueNs());
     attempt.exchange = connection.start(method, request, token, attempt);
@@ -173,7 +173,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
 
   /**
    * Withdraws the call on cancellation, so that it does not count against {@link
-   * Settings#maxPendingCalls} until its deadline.
+   * ClientSettings#maxPendingCalls} until its deadline.
    */
   @Override
   void onWaiting() {
@@ -201,8 +201,8 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   void onDue(long nowNs) {
     Attempt newest = attempts.get(attempts.size() - 1);
     overdue = true;
-    patienceNs *= 2;
-    overdueNs = nowNs + patienceNs;
+    responseTimeoutNs *= 2;
+    overdueNs = nowNs + responseTimeoutNs;
     Connection current = transport().members.connection();
     if (newest.connection != current || resendToSameMember) {
       resend();
@@ -249,8 +249,8 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     if (!finish()) {
       return;
     }
-    answeredBy = attempt.connection.endpoint;
-    answeredAttemptNs = attempt.startedNs;
+    respondedBy = attempt.connection.endpoint;
+    respondedAttemptNs = attempt.startedNs;
     if (rpc.needsLeader()) {
       transport().members.onServed(attempt.connection, System.nanoTime());
     }
@@ -297,7 +297,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   }
 
   /** Returns the member whose response is pending, for the timeout message. */
-  @Nullable Endpoint awaited() {
+  @Nullable Endpoint pendingEndpoint() {
     return attempts.isEmpty() ? null : attempts.get(attempts.size() - 1).connection.endpoint;
   }
 
@@ -314,10 +314,10 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     }
 
     @Override
-    public Exchange.Leaves leaves() {
-      return (rpc.kind == Rpc.Kind.WRITE && !impatient) || rpc.kind == Rpc.Kind.SLOW
-          ? Exchange.Leaves.WHEN_CLOSED
-          : Exchange.Leaves.WHEN_SILENT;
+    public Exchange.AbortPolicy abortPolicy() {
+      return (rpc.kind == Rpc.Kind.WRITE && !failIfUnresponsive) || rpc.kind == Rpc.Kind.SLOW
+          ? Exchange.AbortPolicy.WHEN_CLOSED
+          : Exchange.AbortPolicy.WHEN_SILENT;
     }
 
     @Override
@@ -332,14 +332,14 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
         succeed(response, this);
         return;
       }
-      Failure failure =
-          Failure.of(
+      AttemptFailure failure =
+          AttemptFailure.of(
               connection.endpoint,
               cause == null ? new IOException("the member sent no response") : cause,
               sent);
       mayBeApplied |= rpc.isWrite() && failure.mayBeApplied();
       lastFailure = failure;
-      boolean curable = transport().remedy(Call.this, failure, connection, token);
+      boolean curable = transport().applyRemedy(Call.this, failure, connection, token);
       if (!curable || (mayBeApplied && rpc.kind == Rpc.Kind.WRITE)) {
         fail(failure.exception());
       } else if (attempts.isEmpty()) {

@@ -50,7 +50,7 @@ final class Connection {
           .build();
 
   final Endpoint endpoint;
-  final Loop loop;
+  final ClientLoop loop;
 
   /** When the member last served a call that needs a leader. */
   long servedNs;
@@ -66,10 +66,11 @@ final class Connection {
   private Runnable cancelTick;
   private long clusterId;
   private int started;
-  private int silentTicks;
+  private int idleTicks;
   private int probeTicks = -1;
 
-  Connection(Loop loop, Settings settings, Endpoint endpoint, HttpClientConnection http) {
+  Connection(
+      ClientLoop loop, ClientSettings settings, Endpoint endpoint, HttpClientConnection http) {
     this.loop = loop;
     this.endpoint = endpoint;
     this.http = http;
@@ -84,7 +85,7 @@ final class Connection {
     VertxInternals.instrument(
         http,
         () -> {
-          silentTicks = 0;
+          idleTicks = 0;
           probeTicks = -1;
         },
         () -> loop.execute(() -> abort(closeCause())));
@@ -167,7 +168,7 @@ final class Connection {
   /** Stops accepting calls, and closes the connection once those in flight have ended. */
   void retire(Throwable cause) {
     if (retired.tryComplete(cause)) {
-      abortEach(cause, Exchange.Leaves.WHEN_RETIRED);
+      abortEach(cause, Exchange.AbortPolicy.WHEN_RETIRED);
       if (exchanges.isEmpty()) {
         abort(cause);
       }
@@ -179,14 +180,14 @@ final class Connection {
     if (closed.tryComplete()) {
       cancelTick.run();
       retired.tryComplete(cause);
-      abortEach(cause, Exchange.Leaves.WHEN_CLOSED);
+      abortEach(cause, Exchange.AbortPolicy.WHEN_CLOSED);
       VertxInternals.abort(http);
     }
   }
 
-  private void abortEach(Throwable cause, Exchange.Leaves occasion) {
+  private void abortEach(Throwable cause, Exchange.AbortPolicy occasion) {
     for (Exchange<?, ?> exchange : List.copyOf(exchanges)) {
-      if (exchange.leaves().compareTo(occasion) <= 0) {
+      if (exchange.abortPolicy().compareTo(occasion) <= 0) {
         exchange.abort(cause);
       }
     }
@@ -194,16 +195,16 @@ final class Connection {
 
   private void tick() {
     cancelTick = loop.schedule(tickNs, this::tick);
-    silentTicks++;
+    idleTicks++;
     if (probeTicks >= 0) {
       if (++probeTicks >= TICKS_PER_FAILOVER) {
         Throwable cause = new TimeoutException("the member stopped responding");
         retire(cause);
-        abortEach(cause, Exchange.Leaves.WHEN_SILENT);
+        abortEach(cause, Exchange.AbortPolicy.WHEN_SILENT);
       }
-    } else if (silentTicks >= TICKS_TO_PROBE_BUSY
+    } else if (idleTicks >= TICKS_TO_PROBE_BUSY
         && !exchanges.isEmpty()
-        && (silentTicks >= TICKS_TO_PROBE_IDLE || exchanges.stream().anyMatch(Exchange::isUnary))) {
+        && (idleTicks >= TICKS_TO_PROBE_IDLE || exchanges.stream().anyMatch(Exchange::isUnary))) {
       probeTicks = 0;
       start(Rpc.HEALTH, HealthCheckRequest.getDefaultInstance(), "", Exchange.ignoring());
     }

@@ -32,23 +32,23 @@ import org.jspecify.annotations.Nullable;
 final class Dialer {
 
   /**
-   * The timeout that {@link #within} applies to a connection step, in failover timeouts. It is long
-   * because handshakes are slow on a cold JVM, and other members are tried in the meantime. The TCP
-   * connect itself gets only one failover timeout.
+   * The timeout that {@link #withTimeout} applies to a connection step, in failover timeouts. It is
+   * long because handshakes are slow on a cold JVM, and other members are tried in the meantime.
+   * The TCP connect itself gets only one failover timeout.
    */
   private static final int HANDSHAKE_FAILOVERS = 4;
 
   private static final int STREAM_WINDOW_BYTES = 1 << 20;
 
-  private final Loop loop;
-  private final Settings settings;
+  private final ClientLoop loop;
+  private final ClientSettings settings;
   private final @Nullable TlsEngines tls;
   private final Map<Boolean, HttpClientAgent> agents = new HashMap<>();
   private final Map<Endpoint, Future<List<SocketAddress>>> lookups = new HashMap<>();
   private final Set<Connection> open = new HashSet<>();
   private boolean closed;
 
-  Dialer(Loop loop, Settings settings) {
+  Dialer(ClientLoop loop, ClientSettings settings) {
     this.loop = loop;
     this.settings = settings;
     this.tls = settings.tls == null ? null : new TlsEngines(loop.vertx, settings.tls);
@@ -69,7 +69,7 @@ final class Dialer {
     if (endpoint.secure() && tls == null) {
       return Future.failedFuture(new IOException("the client is not configured for TLS"));
     }
-    return within(prepare(endpoint), "name resolution timed out")
+    return withTimeout(prepare(endpoint), "name resolution timed out")
         .compose(addresses -> dial(endpoint, addresses, check));
   }
 
@@ -154,7 +154,7 @@ final class Dialer {
                     .setServer(address)
                     .setHost(host.contains(":") ? "[" + host + "]" : host)
                     .setPort(endpoint.port()));
-    return within(connecting, "the handshake timed out")
+    return withTimeout(connecting, "the handshake timed out")
         .compose(http -> adopt(endpoint, host, http))
         .onFailure(cause -> connecting.onSuccess(HttpClientConnection::close));
   }
@@ -166,7 +166,7 @@ final class Dialer {
     }
     try {
       if (endpoint.secure() && tls != null) {
-        tls.verifyIrregularName(host, http.sslSession());
+        tls.verifyNonStandardHostName(host, http.sslSession());
       }
     } catch (SSLPeerUnverifiedException e) {
       return Future.failedFuture(e);
@@ -177,8 +177,8 @@ final class Dialer {
     return Future.succeededFuture(connection);
   }
 
-  /** Applies the timeout for one connection step. {@code otherwise} is the timeout message. */
-  <T> Future<T> within(Future<T> step, String otherwise) {
+  /** Applies the timeout for one connection step. {@code timeoutMessage} is the timeout message. */
+  <T> Future<T> withTimeout(Future<T> step, String timeoutMessage) {
     if (step.isComplete()) {
       return step;
     }
@@ -186,7 +186,7 @@ final class Dialer {
     Runnable cancel =
         loop.schedule(
             HANDSHAKE_FAILOVERS * settings.failoverNs,
-            () -> limited.tryFail(new TimeoutException(otherwise)));
+            () -> limited.tryFail(new TimeoutException(timeoutMessage)));
     step.onComplete(done -> cancel.run())
         .onSuccess(limited::tryComplete)
         .onFailure(limited::tryFail);

@@ -43,7 +43,7 @@ public record Endpoint(boolean secure, String host, int port, @Nullable String s
             tcp.group(1) == null ? secure : !tcp.group(1).isEmpty(), host, port, null);
       }
     }
-    String shown = Secrets.plainPart(text).replaceAll("\\p{Cntrl}", "?");
+    String shown = Secrets.safePrefix(text).replaceAll("\\p{Cntrl}", "?");
     throw new IllegalArgumentException(
         "invalid endpoint \""
             + shown

@@ -14,7 +14,7 @@ import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
-import io.mooring.client.internal.Slots.Slot;
+import io.mooring.client.internal.SlotPool.Slot;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -45,12 +45,12 @@ public final class ExactlyOnce {
   private static final String ABANDONED = " abandoned";
 
   private final Transport transport;
-  private final Slots slots;
+  private final SlotPool slots;
   private long writes;
 
   public ExactlyOnce(Transport transport, LeaseKeeper keeper) {
     this.transport = transport;
-    slots = new Slots(transport, keeper);
+    slots = new SlotPool(transport, keeper);
   }
 
   /**
@@ -60,7 +60,7 @@ public final class ExactlyOnce {
    */
   public <T> CompletableFuture<T> execute(
       RequestOp op, long timeoutNs, BiFunction<ResponseOp, Long, T> mapper) {
-    checkSparesSlots(op);
+    checkDoesNotDeleteSlots(op);
     if (!transport.acquire()) {
       return CompletableFuture.failedFuture(transport.overloaded());
     }
@@ -75,20 +75,20 @@ public final class ExactlyOnce {
         });
   }
 
-  private void checkSparesSlots(RequestOp op) {
+  private void checkDoesNotDeleteSlots(RequestOp op) {
     ByteString prefix = transport.settings.slotPrefix();
     DeleteRangeRequest delete = op.getRequestDeleteRange();
     if (!delete.getRangeEnd().isEmpty()
-        && new Replay.Span(delete.getKey(), delete.getRangeEnd()).contains(prefix)) {
+        && new ResponseReconstructor.Span(delete.getKey(), delete.getRangeEnd()).contains(prefix)) {
       throw new IllegalArgumentException(
           "an exactly-once write cannot delete its own bookkeeping keys under "
               + prefix.toStringUtf8());
     }
-    op.getRequestTxn().getSuccessList().forEach(this::checkSparesSlots);
-    op.getRequestTxn().getFailureList().forEach(this::checkSparesSlots);
+    op.getRequestTxn().getSuccessList().forEach(this::checkDoesNotDeleteSlots);
+    op.getRequestTxn().getFailureList().forEach(this::checkDoesNotDeleteSlots);
   }
 
-  private static RequestOp mark(Slot slot, String value) {
+  private static RequestOp putMarker(Slot slot, String value) {
     return RequestOp.newBuilder()
         .setRequestPut(
             PutRequest.newBuilder()
@@ -155,7 +155,7 @@ public final class ExactlyOnce {
                   slot.release(slot.modRevision);
                 } else if (error == null) {
                   send(slot);
-                } else if (Failure.isUnanswered(error)
+                } else if (AttemptFailure.isNoResponse(error)
                     && !transport.settings.failFast
                     && !result.isDone()) {
                   transport.loop.schedule(Backoff.delayNs(1), this::begin);
@@ -183,11 +183,11 @@ public final class ExactlyOnce {
         // compaction.
         TxnRequest.Builder marked =
             op.getRequestTxn().toBuilder()
-                .addSuccess(mark(slot, number + THEN))
-                .addFailure(mark(slot, number + ELSE));
+                .addSuccess(putMarker(slot, number + THEN))
+                .addFailure(putMarker(slot, number + ELSE));
         call = guarded(slot, RequestOp.newBuilder().setRequestTxn(marked).build());
       } else {
-        call = guarded(slot, op, mark(slot, number + THEN));
+        call = guarded(slot, op, putMarker(slot, number + THEN));
       }
       var unused =
           transport
@@ -201,7 +201,7 @@ public final class ExactlyOnce {
                       slot.release(response.getHeader().getRevision());
                       succeed(response.getResponses(0), response.getHeader().getRevision());
                     } else {
-                      inspect(slot, response, null);
+                      onSlotChanged(slot, response, null);
                     }
                   });
     }
@@ -214,7 +214,7 @@ public final class ExactlyOnce {
         fail(error);
         return;
       }
-      Call<?, ?, TxnResponse> fence = guarded(slot, mark(slot, number + ABANDONED));
+      Call<?, ?, TxnResponse> fence = guarded(slot, putMarker(slot, number + ABANDONED));
       if (deadlineNs - System.nanoTime() > 0) {
         fence.until(deadlineNs);
       } else {
@@ -236,7 +236,7 @@ public final class ExactlyOnce {
                       mayBeApplied = false;
                       fail(error);
                     } else {
-                      inspect(slot, response, error);
+                      onSlotChanged(slot, response, error);
                     }
                   });
     }
@@ -245,17 +245,18 @@ public final class ExactlyOnce {
      * Handles a failed comparison. The slot was changed by a copy of the write, a copy of its
      * fence, or someone else.
      */
-    private void inspect(Slot slot, TxnResponse response, @Nullable MooringException refusal) {
+    private void onSlotChanged(
+        Slot slot, TxnResponse response, @Nullable MooringException rejection) {
       RangeResponse read = response.getResponses(0).getResponseRange();
       KeyValue found = read.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : read.getKvs(0);
       String value = found.getValue().toStringUtf8();
       if (value.equals(number + THEN) || value.equals(number + ELSE)) {
         slot.release(found.getModRevision());
         recover(value.endsWith(THEN), found.getModRevision());
-      } else if (refusal != null && value.equals(number + ABANDONED)) {
+      } else if (rejection != null && value.equals(number + ABANDONED)) {
         slot.release(found.getModRevision());
         mayBeApplied = false;
-        fail(refusal);
+        fail(rejection);
       } else {
         onSlotLost(slot);
       }
@@ -277,7 +278,7 @@ public final class ExactlyOnce {
         return;
       }
       var unused =
-          new Replay(transport, revision, deadlineNs)
+          new ResponseReconstructor(transport, revision, deadlineNs)
               .response(op, succeeded)
               .whenComplete(
                   (response, error) -> {

@@ -21,7 +21,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
    * The earliest connection event at which an exchange is aborted. Events listed later also abort
    * it.
    */
-  enum Leaves {
+  enum AbortPolicy {
     /** For watches, which resume on the next connection. */
     WHEN_RETIRED,
     /** For calls that are safe to retry, and streams that have no deadline to end them. */
@@ -41,8 +41,8 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
      */
     void onEnd(@Nullable Throwable failure, boolean sent);
 
-    default Leaves leaves() {
-      return Leaves.WHEN_SILENT;
+    default AbortPolicy abortPolicy() {
+      return AbortPolicy.WHEN_SILENT;
     }
   }
 
@@ -53,7 +53,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
   private @Nullable GrpcClientResponse<Q, R> response;
 
   /** Requests that are queued while the connection is at its limit of concurrent streams. */
-  private @Nullable List<Q> early;
+  private @Nullable List<Q> queuedRequests;
 
   private boolean unary;
   private boolean paused;
@@ -75,8 +75,8 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     };
   }
 
-  Leaves leaves() {
-    return observer.leaves();
+  AbortPolicy abortPolicy() {
+    return observer.abortPolicy();
   }
 
   boolean isUnary() {
@@ -88,13 +88,13 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     return stream != null && !ended;
   }
 
-  void open(GrpcClient grpc, @Nullable Q only, String token) {
-    unary = only != null;
-    grpc.request(rpc.method).onComplete(opened -> onOpened(opened, only, token));
+  void open(GrpcClient grpc, @Nullable Q singleRequest, String token) {
+    unary = singleRequest != null;
+    grpc.request(rpc.method).onComplete(opened -> onOpened(opened, singleRequest, token));
   }
 
   private void onOpened(
-      AsyncResult<GrpcClientRequest<Q, R>> opened, @Nullable Q only, String token) {
+      AsyncResult<GrpcClientRequest<Q, R>> opened, @Nullable Q singleRequest, String token) {
     if (opened.failed()) {
       abort(opened.cause());
       return;
@@ -117,13 +117,13 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
         // anything.
         request.headers().set("hasleader", "true");
       }
-      if (only != null) {
-        request.end(only);
+      if (singleRequest != null) {
+        request.end(singleRequest);
       } else {
         request.writeHead();
-        if (early != null) {
-          early.forEach(request::write);
-          early = null;
+        if (queuedRequests != null) {
+          queuedRequests.forEach(request::write);
+          queuedRequests = null;
         }
       }
     } catch (RuntimeException e) {
@@ -171,10 +171,10 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     if (stream != null) {
       stream.write(request);
     } else {
-      if (early == null) {
-        early = new ArrayList<>();
+      if (queuedRequests == null) {
+        queuedRequests = new ArrayList<>();
       }
-      early.add(request);
+      queuedRequests.add(request);
     }
   }
 

@@ -27,9 +27,9 @@ import java.util.Objects;
  *
  * <p>Three parties determine the status, in increasing order of precedence: the instance's owner,
  * its health checks and its override. A record is either in its <i>own</i> form, as the owner
- * registered it, or in its <i>stored</i> form, with checks and override applied. {@link #stored}
- * and {@link #own} convert between the two. The last two fields let a member do so even while the
- * owner is unresponsive.
+ * registered it, or in its <i>stored</i> form, with checks and override applied. {@link
+ * #toStoredForm} and {@link #toOwnForm} convert between the two. The last two fields let a member
+ * do so even while the owner is unresponsive.
  *
  * <p>Any client may have written a value, so a field of an unexpected type is treated as absent,
  * and unknown fields keep their content and position. Not thread-safe.
@@ -172,7 +172,7 @@ public final class InstanceRecord {
   /**
    * Returns whether the record is in the Java client's layout, the only one with both {@code
    * endpoints} and {@code Addr}. Members store overrides only in such records. For any other
-   * layout, the reader applies them with {@link #withControl}.
+   * layout, the reader applies them with {@link #withOverride}.
    */
   public boolean hasClientLayout() {
     return hasEndpoints() && hasAddress();
@@ -246,8 +246,8 @@ public final class InstanceRecord {
     return json.getValue(VIA) instanceof String via ? via : "";
   }
 
-  public InstanceRecord setVia(String door) {
-    json.put(VIA, door);
+  public InstanceRecord setVia(String api) {
+    json.put(VIA, api);
     return this;
   }
 
@@ -328,7 +328,7 @@ public final class InstanceRecord {
   }
 
   /** Copies to each probe the result of the check in {@code earlier} that has the same URL. */
-  public InstanceRecord keepResults(List<Check> earlier) {
+  public InstanceRecord copyCheckResults(List<Check> earlier) {
     for (Check check : checks()) {
       for (Check result : earlier) {
         if (check.url().equals(result.url())) {
@@ -345,30 +345,30 @@ public final class InstanceRecord {
    * Converts this own form to the stored form by applying its checks and then the override. The two
    * records share their details, which make up most of a record and are the same in both forms.
    */
-  public InstanceRecord stored(ControlValue control) {
+  public InstanceRecord toStoredForm(OverrideValue control) {
     JsonObject shallow = new JsonObject(new LinkedHashMap<>(json.getMap()));
     Object details = shallow.getMap().replace(DETAILS, null);
     InstanceRecord stored = new InstanceRecord(shallow.copy(), serving);
     stored.json.getMap().replace(DETAILS, details);
     stored.applyChecks();
-    stored.applyControl(control);
+    stored.applyOverride(control);
     return stored;
   }
 
   /** Returns a copy with the override applied, for readers of another framework's record. */
-  public InstanceRecord withControl(ControlValue control) {
+  public InstanceRecord withOverride(OverrideValue control) {
     InstanceRecord copy = new InstanceRecord(json.copy(), serving);
     // Another framework may capitalize the field differently, and adding a weight must not hide its
     // entries.
     copy.json.put(METADATA, new JsonObject(new LinkedHashMap<>(metadata())));
-    copy.applyControl(control);
+    copy.applyOverride(control);
     return copy;
   }
 
   /** Converts this stored form back to the own form, regardless of which override was applied. */
-  public InstanceRecord own() {
+  public InstanceRecord toOwnForm() {
     InstanceRecord own = new InstanceRecord(json.copy(), serving);
-    own.undoControl();
+    own.undoOverride();
     own.undoChecks();
     return own;
   }
@@ -382,18 +382,18 @@ public final class InstanceRecord {
   }
 
   private void applyChecks() {
-    if (serving && hasCheckThatIs("critical")) {
-      takeOutByChecks(Status.DOWN);
-    } else if (serving && hasCheckThatIs("pending")) {
-      takeOutByChecks(Status.STARTING);
+    if (serving && hasCheckWithStatus("critical")) {
+      setStatusFromChecks(Status.DOWN);
+    } else if (serving && hasCheckWithStatus("pending")) {
+      setStatusFromChecks(Status.STARTING);
     }
   }
 
-  private boolean hasCheckThatIs(String status) {
+  private boolean hasCheckWithStatus(String status) {
     return checks().stream().anyMatch(check -> check.status().equals(status));
   }
 
-  private void takeOutByChecks(Status status) {
+  private void setStatusFromChecks(Status status) {
     json.put(STATUS, status.name()).put(BY_CHECKS, true);
     serving = false;
   }
@@ -405,7 +405,7 @@ public final class InstanceRecord {
     }
   }
 
-  private void applyControl(ControlValue control) {
+  private void applyOverride(OverrideValue control) {
     JsonObject overridden = new JsonObject();
     if (control.drain() && !statusText().equals(Status.DRAINED.name())) {
       overridden.put(STATUS, statusText());
@@ -414,7 +414,7 @@ public final class InstanceRecord {
     }
     if (control.weight() > 0) {
       String ownWeight = Objects.toString(editMetadata().getValue(WEIGHT), "");
-      if (ControlValue.parseWeight(ownWeight) != control.weight()) {
+      if (OverrideValue.parseWeight(ownWeight) != control.weight()) {
         overridden.put(WEIGHT, ownWeight);
         editMetadata().put(WEIGHT, Integer.toString(control.weight()));
       }
@@ -432,7 +432,7 @@ public final class InstanceRecord {
     return (serving ? Status.UP : Status.DOWN).name();
   }
 
-  private void undoControl() {
+  private void undoOverride() {
     if (!(json.getValue(OVERRIDDEN) instanceof JsonObject overridden)) {
       return;
     }

@@ -14,8 +14,9 @@ public final class Internals {
 
   private static final VarHandle TRANSPORT =
       field(MooringClient.class, "transport", Transport.class);
-  private static final VarHandle SETTINGS = field(ClientBuilder.class, "settings", Settings.class);
-  private static final VarHandle LEASE = field(Session.class, "lease", KeptLease.class);
+  private static final VarHandle SETTINGS =
+      field(ClientBuilder.class, "settings", ClientSettings.class);
+  private static final VarHandle LEASE = field(Session.class, "lease", SessionLease.class);
 
   private Internals() {}
 
@@ -25,8 +26,8 @@ public final class Internals {
   }
 
   /** Returns a builder's settings, which may be modified before it builds a client. */
-  public static Settings settings(ClientBuilder builder) {
-    return (Settings) SETTINGS.get(builder);
+  public static ClientSettings settings(ClientBuilder builder) {
+    return (ClientSettings) SETTINGS.get(builder);
   }
 
   /**
@@ -39,7 +40,7 @@ public final class Internals {
 
   /** Returns the time until the cluster may expire a session, unless it is renewed first. */
   public static long remainingNs(Session session) {
-    return ((KeptLease) LEASE.get(session)).remainingNs();
+    return ((SessionLease) LEASE.get(session)).remainingNs();
   }
 
   private static VarHandle field(Class<?> owner, String name, Class<?> type) {

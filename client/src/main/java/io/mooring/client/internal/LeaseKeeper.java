@@ -33,18 +33,18 @@ public final class LeaseKeeper {
   public record Granted(long id, long ttlSeconds) {}
 
   final Transport transport;
-  private final Set<KeptLease> kept = new HashSet<>();
+  private final Set<SessionLease> kept = new HashSet<>();
   private final Set<CompletableFuture<?>> revoking =
       Collections.newSetFromMap(new IdentityHashMap<>());
-  private @Nullable CompletableFuture<KeptLease> shared;
+  private @Nullable CompletableFuture<SessionLease> shared;
 
   public LeaseKeeper(Transport transport) {
     this.transport = transport;
     // A restore brings back keys that a session deleted, and drops keys that it put.
-    transport.history.onReplaced(() -> List.copyOf(kept).forEach(KeptLease::lose));
+    transport.history.onReplaced(() -> List.copyOf(kept).forEach(SessionLease::lose));
     transport.onClose(
         () -> {
-          List.copyOf(kept).forEach(KeptLease::closeNow);
+          List.copyOf(kept).forEach(SessionLease::closeNow);
           return CompletableFuture.allOf(
               new ArrayList<>(revoking).toArray(CompletableFuture<?>[]::new));
         });
@@ -107,7 +107,7 @@ public final class LeaseKeeper {
     CompletableFuture<Void> revoked =
         transport
             .send(
-                Call.ignoring(Rpc.LEASE_REVOKE, request)
+                Call.withoutResult(Rpc.LEASE_REVOKE, request)
                     .resendAfter(transport.settings.failoverNs)
                     .onBehalfOf(caller))
             .exceptionallyCompose(
@@ -121,19 +121,19 @@ public final class LeaseKeeper {
   }
 
   /** Grants a lease and renews it until it is lost or closed. */
-  public CompletableFuture<KeptLease> open(long ttlSeconds) {
+  public CompletableFuture<SessionLease> open(long ttlSeconds) {
     long sentNs = System.nanoTime();
     return grant(ttlSeconds, null)
         .thenComposeAsync(granted -> keep(granted, sentNs), transport.loop::run);
   }
 
-  private CompletableFuture<KeptLease> keep(Granted granted, long sentNs) {
+  private CompletableFuture<SessionLease> keep(Granted granted, long sentNs) {
     if (transport.isClosing()) {
       var unused = revokeNow(granted.id, null);
       return CompletableFuture.failedFuture(Transport.closedError());
     }
     long nowNs = System.nanoTime();
-    if (nowNs - sentNs > KeptLease.renewalPeriodNs(granted.ttlSeconds)) {
+    if (nowNs - sentNs > SessionLease.renewalPeriodNs(granted.ttlSeconds)) {
       // The grant was slow, so renew first. Otherwise the session would start out about to be lost.
       return transport
           .send(renewal(granted.id))
@@ -141,7 +141,7 @@ public final class LeaseKeeper {
               renewed ->
                   renewed.getTTL() > 0
                           && System.nanoTime() - nowNs
-                              < 3 * KeptLease.renewalPeriodNs(granted.ttlSeconds)
+                              < 3 * SessionLease.renewalPeriodNs(granted.ttlSeconds)
                       ? CompletableFuture.completedFuture(adopt(granted, nowNs))
                       : CompletableFuture.failedFuture(
                           new MooringException(
@@ -151,8 +151,8 @@ public final class LeaseKeeper {
     return CompletableFuture.completedFuture(adopt(granted, sentNs));
   }
 
-  private KeptLease adopt(Granted granted, long sentNs) {
-    KeptLease lease = new KeptLease(this, granted.id, granted.ttlSeconds, sentNs);
+  private SessionLease adopt(Granted granted, long sentNs) {
+    SessionLease lease = new SessionLease(this, granted.id, granted.ttlSeconds, sentNs);
     kept.add(lease);
     transport.stats.sessions.set(kept.size());
     lease.step();
@@ -162,17 +162,17 @@ public final class LeaseKeeper {
     return lease;
   }
 
-  void forget(KeptLease lease) {
+  void forget(SessionLease lease) {
     kept.remove(lease);
     transport.stats.sessions.set(kept.size());
   }
 
   /** Returns the shared session's lease, opening a new one if it has ended. */
-  public CompletableFuture<KeptLease> shared() {
+  public CompletableFuture<SessionLease> shared() {
     return onLoop(this::sharedNow);
   }
 
-  CompletableFuture<KeptLease> sharedNow() {
+  CompletableFuture<SessionLease> sharedNow() {
     if (shared == null
         || shared.isCompletedExceptionally()
         || (shared.isDone() && shared.join().state().isFinal())) {

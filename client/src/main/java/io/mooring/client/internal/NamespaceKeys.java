@@ -7,11 +7,11 @@ import java.util.regex.Pattern;
  * members.
  *
  * <pre>
- *   ROOT/services/NAME/ID                       an instance that takes traffic
- *   ROOT/mooring/registry/standby/NAME/ID       any other instance
- *   ROOT/mooring/registry/control/NAME/ID       an override; see {@link ControlValue}
- *   ROOT/mooring/registry/alive/NAME/ID/CHECK   exists while a TTL check is renewed in time
- *   ROOT/config/                                application properties
+ *   ROOT/services/NAME/ID                      an instance that takes traffic
+ *   ROOT/mooring/registry/standby/NAME/ID      any other instance
+ *   ROOT/mooring/registry/control/NAME/ID      an override; see {@link OverrideValue}
+ *   ROOT/mooring/registry/alive/NAME/ID/CHECK  exists while a TTL check is renewed in time
+ *   ROOT/config/                               application properties
  * </pre>
  *
  * <p>{@code ROOT} is empty for the default namespace, and {@code /namespaces/NAME} for any other.
@@ -70,7 +70,7 @@ public record NamespaceKeys(String name) {
     return root() + RESERVED + "standby/";
   }
 
-  public String control() {
+  public String overrides() {
     return root() + RESERVED + "control/";
   }
 

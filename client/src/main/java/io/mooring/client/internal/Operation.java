@@ -20,7 +20,7 @@ abstract class Operation {
   /** The only member to contact, or null for any member. */
   @Nullable String target;
 
-  @Nullable Failure lastFailure;
+  @Nullable AttemptFailure lastFailure;
   long maxBackoffNs = Long.MAX_VALUE;
   int failures;
   boolean done;

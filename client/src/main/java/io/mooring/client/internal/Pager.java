@@ -21,7 +21,7 @@ public final class Pager {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final Transport transport;
-  private final boolean ofClient;
+  private final boolean internal;
   private RangeRequest request;
   private long remaining;
 
@@ -36,13 +36,13 @@ public final class Pager {
   }
 
   /**
-   * If {@code ofClient} is true, the pager is internal: it is used on the event loop, and its calls
+   * If {@code internal} is true, the pager is internal: it is used on the event loop, and its calls
    * are exempt from the pending call limit.
    */
-  Pager(Transport transport, RangeRequest request, boolean ofClient) {
+  Pager(Transport transport, RangeRequest request, boolean internal) {
     this.transport = transport;
     this.request = request;
-    this.ofClient = ofClient;
+    this.internal = internal;
     remaining = request.getLimit() == 0 ? Long.MAX_VALUE : request.getLimit();
   }
 
@@ -74,7 +74,7 @@ public final class Pager {
             request.getSerializable() ? Rpc.SERIALIZABLE_RANGE : Rpc.RANGE,
             request.toBuilder().setLimit(Math.min(pageKeys, remaining)).build(),
             this::advance);
-    return (ofClient ? transport.send(call) : transport.callOnLoop(call))
+    return (internal ? transport.send(call) : transport.callOnLoop(call))
         .exceptionallyCompose(
             error -> {
               if (pageKeys > 1
@@ -90,7 +90,7 @@ public final class Pager {
   }
 
   private static MooringException replaced() {
-    return new MooringException(MooringException.Reason.COMPACTED, StoreHistory.REPLACED);
+    return new MooringException(MooringException.Reason.COMPACTED, RestoreDetector.REPLACED);
   }
 
   private List<KeyValue> advance(RangeResponse page) {

@@ -231,9 +231,9 @@ public final class Rpc<Q extends MessageLite, R extends MessageLite> {
   public static final Rpc<TxnRequest, TxnResponse> READ_TXN = TXN.as(Kind.READ);
 
   /**
-   * The stream used by {@link Watches}. It has no response size limit, because an oversized
-   * response could not be attributed to its watch and would end them all. Instead, each watch
-   * limits the size of its own events.
+   * The stream used by {@link WatchMultiplexer}. It has no response size limit, because an
+   * oversized response could not be attributed to its watch and would end them all. Instead, each
+   * watch limits the size of its own events.
    */
   static final Rpc<WatchRequest, WatchResponse> SHARED_WATCH = WATCH.as(Kind.READ);
 

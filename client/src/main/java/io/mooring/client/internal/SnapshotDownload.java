@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Downloads a backup into a {@link PartFile}, doing the file I/O in a mailbox. The stream's last
  * message is the SHA-256 of everything before it.
  */
-public final class SnapshotDownload implements Stream.Observer<SnapshotResponse> {
+public final class SnapshotDownload implements StreamingCall.Observer<SnapshotResponse> {
 
   /** Called on a callback thread. Throwing an exception aborts the download. */
   public interface Progress {
@@ -41,10 +41,10 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
   private final Transport transport;
   private final Path file;
   private final Progress progress;
-  private final Mailbox mailbox;
+  private final CallbackMailbox mailbox;
   private final MessageDigest digest;
   private final CompletableFuture<Long> result = new CompletableFuture<>();
-  private final Stream<SnapshotRequest, SnapshotResponse> stream;
+  private final StreamingCall<SnapshotRequest, SnapshotResponse> stream;
   private final AtomicInteger backlog = new AtomicInteger();
   private @Nullable PartFile part;
   private byte[] last = new byte[0];
@@ -57,7 +57,7 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
     this.file = file.toAbsolutePath();
     this.progress = progress;
     mailbox = transport.newMailbox();
-    stream = new Stream<>(Rpc.SNAPSHOT, SnapshotRequest.getDefaultInstance(), this);
+    stream = new StreamingCall<>(Rpc.SNAPSHOT, SnapshotRequest.getDefaultInstance(), this);
     stream.bind(transport);
     digest = Digests.sha256();
   }
@@ -67,7 +67,7 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
    * stops the download.
    */
   public static CompletableFuture<Long> save(Transport transport, Path file, Duration timeout) {
-    long timeoutNs = Settings.nanos("the timeout", timeout);
+    long timeoutNs = ClientSettings.nanos("the timeout", timeout);
     SnapshotDownload download = new SnapshotDownload(transport, file, (written, remaining) -> {});
     return transport.start(
         caller ->

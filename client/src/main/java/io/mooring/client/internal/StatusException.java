@@ -28,8 +28,8 @@ public final class StatusException extends RuntimeException {
 
   /** Returns whether a failure was caused by the given etcd error. */
   public static boolean is(@Nullable Throwable failure, EtcdError error) {
-    StatusException refusal = in(failure);
-    return refusal != null && refusal.text.equals(error.text());
+    StatusException rejection = in(failure);
+    return rejection != null && rejection.text.equals(error.text());
   }
 
   /** Returns the gRPC status code. */

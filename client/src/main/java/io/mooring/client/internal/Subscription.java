@@ -12,9 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One watch, which outlives individual streams and members. Its position, {@link #next}, advances
- * only by whole revisions, so the watch can be recreated from there at any time. Public methods may
- * be called on any thread, and the others only on the event loop.
+ * One watch, which outlives individual streams and members. Its position, {@link #nextRevision},
+ * advances only by whole revisions, so the watch can be recreated from there at any time. Public
+ * methods may be called on any thread, and the others only on the event loop.
  *
  * <p>The watch is attached to the stream except while it is reading its range, waiting for a
  * lagging listener, or backing off. Each of those ends with a call to {@link #proceed}. If events
@@ -36,12 +36,12 @@ public final class Subscription {
 
   boolean deniedBefore;
 
-  private final Watches watches;
+  private final WatchMultiplexer watches;
   private final Transport transport;
   private final WatchedRange range;
   private final boolean previous;
   private final Sink sink;
-  private final Mailbox mailbox;
+  private final CallbackMailbox mailbox;
   private final CompletableFuture<Void> started = new CompletableFuture<>();
   private final CompletableFuture<Void> outcome = new CompletableFuture<>();
   private final AtomicLong bufferedBytes = new AtomicLong();
@@ -50,7 +50,7 @@ public final class Subscription {
    * The first revision that has not been handed to the mailbox, or 0 to start at the current
    * revision.
    */
-  private long next;
+  private long nextRevision;
 
   /** The events of a revision whose last fragment has not arrived yet. */
   private final List<Event> partial = new ArrayList<>();
@@ -62,10 +62,11 @@ public final class Subscription {
    * A revision that the store is known to have reached. The position, in contrast, may be in the
    * future.
    */
-  private long reached;
+  private long reachedRevision;
 
   /**
-   * The {@link StoreHistory#interruptions} count at which the position was last known to be valid.
+   * The {@link RestoreDetector#interruptions} count at which the position was last known to be
+   * valid.
    */
   private long verifiedAt;
 
@@ -80,16 +81,17 @@ public final class Subscription {
   private int failures;
   private volatile boolean lagging;
   private volatile boolean closed;
-  private volatile long seen;
+  private volatile long seenRevision;
 
-  Subscription(Watches watches, WatchedRange range, long revision, boolean previous, Sink sink) {
+  Subscription(
+      WatchMultiplexer watches, WatchedRange range, long revision, boolean previous, Sink sink) {
     this.watches = watches;
     this.transport = watches.transport;
     this.range = range;
     this.previous = previous;
     this.sink = sink;
     mailbox = transport.newMailbox();
-    next = revision;
+    nextRevision = revision;
     mustList = range.listed;
   }
 
@@ -113,7 +115,7 @@ public final class Subscription {
 
   /** Returns the revision up to which the listener has seen everything. */
   public long revision() {
-    return seen;
+    return seenRevision;
   }
 
   /**
@@ -187,7 +189,7 @@ public final class Subscription {
   WatchCreateRequest createRequest(long id) {
     clearPartial();
     startedEarly = earlyStart != 0;
-    long start = startedEarly ? earlyStart : next;
+    long start = startedEarly ? earlyStart : nextRevision;
     earlyStart = 0;
     return WatchCreateRequest.newBuilder()
         .setWatchId(id)
@@ -203,16 +205,16 @@ public final class Subscription {
   void onCreated(ResponseHeader header) {
     deniedBefore = false;
     if (changesCluster(header)) {
-      onGap(Reason.COMPACTED, StoreHistory.REPLACED);
+      onGap(Reason.COMPACTED, RestoreDetector.REPLACED);
       return;
     }
     long revision = header.getRevision();
-    if (next == 0) {
-      next = revision + 1;
+    if (nextRevision == 0) {
+      nextRevision = revision + 1;
     }
-    reached = Math.max(reached, Math.min(revision, next - 1));
+    reachedRevision = Math.max(reachedRevision, Math.min(revision, nextRevision - 1));
     verifiedAt = transport.history.interruptions();
-    if (reached < next - 1 && !startedEarly) {
+    if (reachedRevision < nextRevision - 1 && !startedEarly) {
       // While any watch on a stream starts in the future, the member reports progress to none of
       // them, so start earlier.
       earlyStart = revision + 1;
@@ -236,20 +238,20 @@ public final class Subscription {
 
   void onProgress(long revision) {
     if (partial.isEmpty()) {
-      next = Math.max(next, revision + 1);
-      reached = Math.max(reached, revision);
+      nextRevision = Math.max(nextRevision, revision + 1);
+      reachedRevision = Math.max(reachedRevision, revision);
       publishPosition();
     }
   }
 
   private void publishPosition() {
     if (bufferedBytes.get() == 0 && !closed) {
-      seen = next - 1;
+      seenRevision = nextRevision - 1;
     }
   }
 
   void onCompacted(long revision) {
-    if (startedEarly && revision <= next) {
+    if (startedEarly && revision <= nextRevision) {
       retryLater();
     } else {
       onGap(Reason.COMPACTED, "history before revision " + revision + " has been compacted");
@@ -257,15 +259,15 @@ public final class Subscription {
   }
 
   void onHistoryReplaced() {
-    if (reached != 0) {
-      onGap(Reason.COMPACTED, StoreHistory.REPLACED);
+    if (reachedRevision != 0) {
+      onGap(Reason.COMPACTED, RestoreDetector.REPLACED);
     }
   }
 
   /** Handles the case where the events from the current position onward are unavailable. */
   private void onGap(Reason reason, String why) {
     if (!range.listed) {
-      fail(new MooringException(reason, why + "; the watch needs revision " + next));
+      fail(new MooringException(reason, why + "; the watch needs revision " + nextRevision));
       return;
     }
     mustList = true;
@@ -287,7 +289,7 @@ public final class Subscription {
         complete.addAll(partial);
         clearPartial();
       }
-      if (revisionOf(event) >= next) {
+      if (revisionOf(event) >= nextRevision) {
         partial.add(event);
         partialBytes += event.getSerializedSize();
       }
@@ -324,14 +326,14 @@ public final class Subscription {
    * caught up.
    */
   private boolean deliver(List<Event> events, long revision, boolean listing) {
-    next = revision + 1;
-    reached = revision;
+    nextRevision = revision + 1;
+    reachedRevision = revision;
     long bytes = size(events) + (long) EVENT_OVERHEAD_BYTES * (events.size() + 1);
     long own = bufferedBytes.addAndGet(bytes);
     long ofAll = watches.bufferedBytes.addAndGet(bytes);
     // One update is always allowed, so that the watch of a listener that keeps up is never
     // canceled.
-    Settings limits = transport.settings;
+    ClientSettings limits = transport.settings;
     boolean full =
         own > bytes && (own > limits.watchBufferBytes || ofAll > limits.allWatchBuffersBytes);
     if (full) {
@@ -355,7 +357,7 @@ public final class Subscription {
   /** Runs on the callback thread. */
   private void onConsumed(long revision, long bytes) {
     if (!closed) {
-      seen = revision;
+      seenRevision = revision;
     }
     started.complete(null);
     watches.bufferedBytes.addAndGet(-bytes);
@@ -370,7 +372,7 @@ public final class Subscription {
    * stream.
    */
   boolean mustVerify() {
-    return reached != 0 && verifiedAt != transport.history.interruptions();
+    return reachedRevision != 0 && verifiedAt != transport.history.interruptions();
   }
 
   void verifyFirst() {
@@ -397,15 +399,16 @@ public final class Subscription {
    */
   private void verify() {
     long interruptions = transport.history.interruptions();
-    var call = new Call<>(Rpc.READ_TXN, range.verification(reached), range::agreesWith);
+    var call =
+        new Call<>(Rpc.READ_TXN, range.verification(reachedRevision), range::matchesDelivered);
     var unused =
         transport
             .history
-            .judge(transport.send(call))
+            .reportIfReplaced(transport.send(call))
             .whenComplete(
                 (same, error) -> {
                   watches.onReadEnded();
-                  if (error != null && Failure.isUnanswered(error)) {
+                  if (error != null && AttemptFailure.isNoResponse(error)) {
                     retryLater();
                     return;
                   }

@@ -105,8 +105,9 @@ final class TlsEngines extends SslContext {
    * Verifies the host name after the handshake if it is one that the JDK cannot check, such as
    * {@code kv_1}. The JDK has already verified the chain.
    */
-  void verifyIrregularName(String host, SSLSession session) throws SSLPeerUnverifiedException {
-    if (!source.verifyHost() || isRegular(host)) {
+  void verifyNonStandardHostName(String host, SSLSession session)
+      throws SSLPeerUnverifiedException {
+    if (!source.verifyHost() || isStandardHostName(host)) {
       return;
     }
     String wildcard = "*" + host.substring(Math.max(0, host.indexOf('.')));
@@ -131,7 +132,7 @@ final class TlsEngines extends SslContext {
     return NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
   }
 
-  private static boolean isRegular(String host) {
+  private static boolean isStandardHostName(String host) {
     try {
       return isAddress(host) || !new SNIHostName(host).getAsciiName().isEmpty();
     } catch (IllegalArgumentException e) {
@@ -143,7 +144,7 @@ final class TlsEngines extends SslContext {
   public SSLEngine newEngine(ByteBufAllocator allocator, String host, int port) {
     SSLEngine engine = current.newEngine(allocator, host, port);
     SSLParameters parameters = engine.getSSLParameters();
-    boolean regular = isRegular(host);
+    boolean regular = isStandardHostName(host);
     parameters.setEndpointIdentificationAlgorithm(source.verifyHost() && regular ? "HTTPS" : "");
     if (regular && !isAddress(host)) {
       parameters.setServerNames(List.of(new SNIHostName(host)));

@@ -41,11 +41,11 @@ public final class Transport {
 
   public final Stats stats = new Stats();
 
-  final Settings settings;
-  final Loop loop;
-  final Members members;
+  final ClientSettings settings;
+  final ClientLoop loop;
+  final ConnectionManager members;
   final Authenticator authenticator;
-  final StoreHistory history = new StoreHistory(this);
+  final RestoreDetector history = new RestoreDetector(this);
 
   private final Dialer dialer;
   private final CallbackPool pool = new CallbackPool();
@@ -66,7 +66,7 @@ public final class Transport {
   private final Runnable removeVertxHook;
   private volatile boolean stopped;
 
-  /** The renewal that other operations are waiting for; see {@link #letRenewalGoFirst}. */
+  /** The renewal that other operations are waiting for; see {@link #prioritizeRenewal}. */
   private @Nullable Operation firstRenewal;
 
   private @Nullable Runnable cancelSweep;
@@ -74,18 +74,18 @@ public final class Transport {
   private Runnable cancelSync = () -> {};
 
   /** Validates the settings. Does not connect until the first call. */
-  public Transport(Settings settings) {
+  public Transport(ClientSettings settings) {
     this.settings = settings;
     List<Endpoint> endpoints = endpoints(settings);
     authenticator = new Authenticator(this, settings);
-    loop = new Loop(settings.vertx);
+    loop = new ClientLoop(settings.vertx);
     try {
       dialer = new Dialer(loop, settings);
     } catch (RuntimeException e) {
       loop.close(() -> {});
       throw e;
     }
-    members = new Members(loop, settings, endpoints, dialer, new MemberListener());
+    members = new ConnectionManager(loop, settings, endpoints, dialer, new MemberListener());
     removeVertxHook =
         settings.vertx == null
             ? () -> {}
@@ -101,7 +101,7 @@ public final class Transport {
     return endpoints(settings);
   }
 
-  private static List<Endpoint> endpoints(Settings settings) {
+  private static List<Endpoint> endpoints(ClientSettings settings) {
     if (settings.endpoints.isEmpty()) {
       throw new IllegalArgumentException("no endpoints are configured");
     }
@@ -112,7 +112,7 @@ public final class Transport {
     return settings.endpoints.stream().map(text -> endpoint(text, settings)).toList();
   }
 
-  private static Endpoint endpoint(String text, Settings settings) {
+  private static Endpoint endpoint(String text, ClientSettings settings) {
     Endpoint endpoint = Endpoint.parse(text, settings.tls != null);
     if (settings.tls != null && !endpoint.secure()) {
       throw new IllegalArgumentException(
@@ -153,9 +153,9 @@ public final class Transport {
   }
 
   /** Opens a stream of requests. */
-  public <Q extends MessageLite, R extends MessageLite> Stream<Q, R> stream(
-      Rpc<Q, R> rpc, Stream.Observer<R> observer) {
-    Stream<Q, R> stream = new Stream<>(rpc, null, observer);
+  public <Q extends MessageLite, R extends MessageLite> StreamingCall<Q, R> stream(
+      Rpc<Q, R> rpc, StreamingCall.Observer<R> observer) {
+    StreamingCall<Q, R> stream = new StreamingCall<>(rpc, null, observer);
     stream.bind(this);
     if (stopped || !loop.execute(() -> admit(stream))) {
       observer.onEnd(closedError());
@@ -206,8 +206,8 @@ public final class Transport {
   }
 
   /** Returns a serial executor for one listener's calls. */
-  public Mailbox newMailbox() {
-    return new Mailbox(this::callBack);
+  public CallbackMailbox newMailbox() {
+    return new CallbackMailbox(this::callBack);
   }
 
   /** Runs a task on a callback thread after a delay, unless the client has closed by then. */
@@ -392,7 +392,7 @@ public final class Transport {
    * and a member that has restarted recognizes none of their tokens. Without this, every call would
    * be rejected and retried while the leases expire.
    */
-  private void letRenewalGoFirst() {
+  private void prioritizeRenewal() {
     Operation renewal = operations.stream().filter(Transport::isRenewal).findFirst().orElse(null);
     if (renewal != null && settings.user != null && firstRenewal == null) {
       firstRenewal = renewal;
@@ -439,7 +439,7 @@ public final class Transport {
   private void dispatchTo(Endpoint endpoint, Operation operation, String proof) {
     dialer
         .dial(endpoint)
-        .onFailure(cause -> operation.fail(Failure.of(endpoint, cause, false).exception()))
+        .onFailure(cause -> operation.fail(AttemptFailure.of(endpoint, cause, false).exception()))
         .onSuccess(
             connection -> {
               if (!operation.done) {
@@ -460,7 +460,8 @@ public final class Transport {
   }
 
   /** Applies the failure's remedy, and returns whether another attempt can succeed. */
-  boolean remedy(Operation operation, Failure failure, Connection connection, String usedToken) {
+  boolean applyRemedy(
+      Operation operation, AttemptFailure failure, Connection connection, String usedToken) {
     switch (failure.remedy()) {
       case OTHER_MEMBER -> {
         stopWaitingFor(operation);
@@ -471,7 +472,7 @@ public final class Transport {
       }
       default -> {}
     }
-    return failure.remedy() != Failure.Remedy.NONE;
+    return failure.remedy() != AttemptFailure.Remedy.NONE;
   }
 
   /** Retries an operation: immediately the first time, and with backoff after that. */
@@ -521,9 +522,9 @@ public final class Transport {
 
   private MooringException timedOut(Operation operation) {
     String text = operation.rpc + " timed out";
-    Failure last = operation.lastFailure;
-    if (operation instanceof Call<?, ?, ?> call && call.awaited() != null) {
-      text += ": " + call.awaited() + ": no response";
+    AttemptFailure last = operation.lastFailure;
+    if (operation instanceof Call<?, ?, ?> call && call.pendingEndpoint() != null) {
+      text += ": " + call.pendingEndpoint() + ": no response";
     } else if (operation.target != null) {
       text += ": " + (last == null ? operation.target + ": no response" : last);
     } else if (members.connection() == null) {
@@ -571,13 +572,13 @@ public final class Transport {
         send(call)
             .thenAccept(
                 list -> {
-                  if (settings.discoverMembers && call.answeredBy != null) {
-                    members.update(list, call.answeredBy);
+                  if (settings.discoverMembers && call.respondedBy != null) {
+                    members.update(list, call.respondedBy);
                   }
                 });
   }
 
-  private final class MemberListener implements Members.Listener {
+  private final class MemberListener implements ConnectionManager.Listener {
     @Override
     public boolean isWaiting() {
       return !waiting.isEmpty();
@@ -587,7 +588,7 @@ public final class Transport {
     public void onConnected(Connection connection) {
       stats.connections.increment();
       if (stats.connections.sum() > 1) {
-        letRenewalGoFirst();
+        prioritizeRenewal();
         history.onInterrupted();
       }
       dispatchWaiting();

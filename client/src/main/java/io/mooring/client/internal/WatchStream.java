@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * order. etcd's gRPC proxy does neither. Create requests are therefore sent one at a time until a
  * response carries the proposed ID, and a watch is always identified by the ID in its response.
  */
-final class WatchStream implements Stream.Observer<WatchResponse> {
+final class WatchStream implements StreamingCall.Observer<WatchResponse> {
 
   private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
 
@@ -58,9 +58,9 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
     }
   }
 
-  private final Watches watches;
+  private final WatchMultiplexer watches;
   private final Transport transport;
-  private final Stream<WatchRequest, WatchResponse> stream;
+  private final StreamingCall<WatchRequest, WatchResponse> stream;
   private final Queue<Subscription> toCreate = new ArrayDeque<>();
   private final Queue<Entry> creating = new ArrayDeque<>();
   private final Map<Subscription, Entry> entries = new HashMap<>();
@@ -71,14 +71,14 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
 
   private long lastId;
   private long progressRequests;
-  private long progressAnswers;
+  private long progressResponses;
   private Runnable cancelProgress = () -> {};
 
-  WatchStream(Watches watches) {
+  WatchStream(WatchMultiplexer watches) {
     this.watches = watches;
     transport = watches.transport;
-    stream = new Stream<>(Rpc.SHARED_WATCH, null, this);
-    stream.followsClient = true;
+    stream = new StreamingCall<>(Rpc.SHARED_WATCH, null, this);
+    stream.endsOnFailover = true;
     stream.onOpen = () -> watches.attached().forEach(this::create);
   }
 
@@ -142,9 +142,9 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
   public void onMessage(WatchResponse response) {
     Entry entry = confirmed.get(response.getWatchId());
     if (response.getCreated()) {
-      Entry answered = creating.poll();
-      if (answered != null) {
-        onCreated(answered, response);
+      Entry responded = creating.poll();
+      if (responded != null) {
+        onCreated(responded, response);
       }
       sendCreates();
     } else if (response.getWatchId() == -1 && !response.getCanceled()) {
@@ -159,7 +159,8 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
   private void onCreated(Entry entry, WatchResponse response) {
     if (!direct && response.getWatchId() == entry.id) {
       direct = true;
-      askVersion(); // not for the proxy, which would only log a progress request as an error
+      startProgressIfSupported(); // not for the proxy, which would only log a progress request as
+      // an error
     }
     if (entries.get(entry.watch) != entry) {
       if (!response.getCanceled()) {
@@ -189,10 +190,11 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
       return;
     }
     Endpoint member = stream.exchange.connection.endpoint;
-    Failure failure = Failure.of(member, new StatusException(GrpcStatus.UNKNOWN.code, text), true);
+    AttemptFailure failure =
+        AttemptFailure.of(member, new StatusException(GrpcStatus.UNKNOWN.code, text), true);
     // Watches use the stream's token. If it has expired, etcd 3.4 reports permission denied.
     boolean tokenMayBeOld =
-        failure.remedy() == Failure.Remedy.NEW_TOKEN
+        failure.remedy() == AttemptFailure.Remedy.NEW_TOKEN
             || (text.equals(EtcdError.PERMISSION_DENIED.text()) && !watch.deniedBefore);
     if (tokenMayBeOld && transport.authenticator.discardToken(stream.token)) {
       watch.deniedBefore = true;
@@ -212,9 +214,9 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
    * revision.
    */
   private void onProgress(long revision) {
-    progressAnswers++;
+    progressResponses++;
     for (Entry entry : confirmed.values()) {
-      if (entry.createdAtProgress < progressAnswers || entry.createdAtRevision < revision) {
+      if (entry.createdAtProgress < progressResponses || entry.createdAtRevision < revision) {
         entry.watch.onProgress(revision);
       }
     }
@@ -224,7 +226,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
    * Starts periodic progress requests if the server's version supports them. They keep an idle
    * watch's revision ahead of compaction.
    */
-  private void askVersion() {
+  private void startProgressIfSupported() {
     if (stream.exchange == null) {
       return;
     }
@@ -280,7 +282,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
   @Override
   public void onEnd(@Nullable MooringException error) {
     watches.onStreamEnded(error);
-    if (error == null || isCurable(error)) {
+    if (error == null || isRecoverable(error)) {
       return;
     }
     if (error.reason() == Reason.INVALID_REQUEST && !creating.isEmpty()) {
@@ -293,11 +295,11 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
     }
   }
 
-  private boolean isCurable(MooringException error) {
+  private boolean isRecoverable(MooringException error) {
     return error.reason() == Reason.UNAVAILABLE
         || error.reason() == Reason.REFUSED
         || (stream.lastFailure != null
-            && stream.lastFailure.remedy() == Failure.Remedy.NEW_TOKEN
+            && stream.lastFailure.remedy() == AttemptFailure.Remedy.NEW_TOKEN
             && transport.settings.user != null);
   }
 }

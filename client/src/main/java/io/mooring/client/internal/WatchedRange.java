@@ -71,7 +71,7 @@ final class WatchedRange {
     }
   }
 
-  /** Returns a read at a past revision, whose response is checked by {@link #agreesWith}. */
+  /** Returns a read at a past revision, whose response is checked by {@link #matchesDelivered}. */
   TxnRequest verification(long revision) {
     RangeRequest.Builder last =
         lastChanged == null
@@ -93,7 +93,7 @@ final class WatchedRange {
   }
 
   /** Returns whether the store's past state matches what the listener has seen. */
-  boolean agreesWith(TxnResponse past) {
+  boolean matchesDelivered(TxnResponse past) {
     RangeResponse last = past.getResponses(0).getResponseRange();
     Version found = last.getKvsCount() == 0 ? null : Version.of(last.getKvs(0));
     if (!Objects.equals(found, lastVersion)) {

@@ -3,7 +3,7 @@
  * io.mooring.client.internal.Transport}.
  *
  * <p>All of a client's state is confined to one event loop ({@link
- * io.mooring.client.internal.Loop}). Application code never runs there; it runs on the {@link
+ * io.mooring.client.internal.ClientLoop}). Application code never runs there; it runs on the {@link
  * io.mooring.client.internal.CallbackPool}.
  *
  * <p>Internal: not a supported API, and may change in any release.

@@ -11,10 +11,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class InstanceRecordTest {
 
-  private static final List<ControlValue> CONTROLS =
+  private static final List<OverrideValue> CONTROLS =
       Stream.of(
               "{}", "{'drain':true}", "{'weight':5}", "{'weight':'7'}", "{'drain':true,'weight':5}")
-          .map(text -> ControlValue.parse(json(text)))
+          .map(text -> OverrideValue.parse(json(text)))
           .toList();
 
   private static final List<InstanceRecord> INSTANCES =
@@ -30,7 +30,7 @@ class InstanceRecordTest {
   @Test
   void aDrainAndAWeightKeepWhatTheyReplace() {
     assertSame(
-        INSTANCES.get(0).stored(CONTROLS.get(4)),
+        INSTANCES.get(0).toStoredForm(CONTROLS.get(4)),
         value(
             false,
             "{'metadata':{'weight':'5','zone':'z'},'Addr':'h:1','status':'DRAINED',"
@@ -40,15 +40,15 @@ class InstanceRecordTest {
   @Test
   void theStoredFormDoesNotDependOnEarlierControlValues() {
     for (InstanceRecord own : INSTANCES) {
-      InstanceRecord uncontrolled = own.stored(ControlValue.NONE);
-      for (ControlValue earlier : CONTROLS) {
-        InstanceRecord written = own.stored(earlier);
+      InstanceRecord uncontrolled = own.toStoredForm(OverrideValue.NONE);
+      for (OverrideValue earlier : CONTROLS) {
+        InstanceRecord written = own.toStoredForm(earlier);
         InstanceRecord stored = InstanceRecord.parse(written.encode(), written.isServing());
-        assertSame(stored.own(), own);
+        assertSame(stored.toOwnForm(), own);
         assertThat(InstanceRecord.mayBeOverridden(stored.encode()))
             .isEqualTo(!stored.hasSameContent(uncontrolled));
-        for (ControlValue later : CONTROLS) {
-          assertSame(stored.own().stored(later), own.stored(later));
+        for (OverrideValue later : CONTROLS) {
+          assertSame(stored.toOwnForm().toStoredForm(later), own.toStoredForm(later));
         }
       }
     }
@@ -57,22 +57,22 @@ class InstanceRecordTest {
   @Test
   void theWorstCheckDecidesOnAnInstanceThatIsUpByItself() {
     assertThat(INSTANCES)
-        .map(own -> own.stored(ControlValue.NONE).status().name())
+        .map(own -> own.toStoredForm(OverrideValue.NONE).status().name())
         .containsExactly("UP", "UP", "STARTING", "DRAINED", "DOWN", "DOWN", "STARTING");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"{}", "{'status':'UP'}", "{'status':7,'overridden':true}"})
   void anUndrainDoesNotPromoteWhatWasOnStandby(String odd) {
-    InstanceRecord drained = value(false, odd).stored(CONTROLS.get(1));
-    assertThat(drained.own().isServing()).isFalse();
+    InstanceRecord drained = value(false, odd).toStoredForm(CONTROLS.get(1));
+    assertThat(drained.toOwnForm().isServing()).isFalse();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "null", "drain", "{'drain':1}", "{'weight':0}", "{'weight':1.5}"})
   void aMalformedValueCountsAsNone(String control) {
-    assertThatIllegalArgumentException().isThrownBy(() -> ControlValue.parse(json(control)));
-    assertThat(ControlValue.parseOrNone(json(control))).isEqualTo(ControlValue.NONE);
+    assertThatIllegalArgumentException().isThrownBy(() -> OverrideValue.parse(json(control)));
+    assertThat(OverrideValue.parseOrNone(json(control))).isEqualTo(OverrideValue.NONE);
   }
 
   private static InstanceRecord value(boolean serving, String text) {

@@ -83,11 +83,11 @@ public final class BackPressure {
   }
 
   private static final class Tally {
-    final LongAdder refusals = new LongAdder();
+    final LongAdder rejections = new LongAdder();
     final LogThrottle throttle = new LogThrottle(LOG_INTERVAL_NS);
     volatile @Nullable Client lastClient;
     volatile String loggedAddress = "";
-    long loggedRefusals;
+    long loggedRejections;
   }
 
   private final List<Tally> tallies = REASONS.stream().map(reason -> new Tally()).toList();
@@ -96,11 +96,11 @@ public final class BackPressure {
   public void record(Reason reason, Client client) {
     Tally tally = tallyOf(reason);
     tally.lastClient = client;
-    tally.refusals.increment();
+    tally.rejections.increment();
   }
 
-  public long refusals(Reason reason) {
-    return tallyOf(reason).refusals.sum();
+  public long rejections(Reason reason) {
+    return tallyOf(reason).rejections.sum();
   }
 
   /**
@@ -116,17 +116,19 @@ public final class BackPressure {
   public void log(long nowNs) {
     for (Reason reason : REASONS) {
       Tally tally = tallyOf(reason);
-      long refusals = tally.refusals.sum();
+      long rejections = tally.rejections.sum();
       Client client = tally.lastClient;
-      if (client != null && refusals > tally.loggedRefusals && tally.throttle.tryAcquire(nowNs)) {
+      if (client != null
+          && rejections > tally.loggedRejections
+          && tally.throttle.tryAcquire(nowNs)) {
         LOG.warn(
             "rejected {} requests ({}): {}; the last came from {}",
-            refusals - tally.loggedRefusals,
+            rejections - tally.loggedRejections,
             reason.label(),
             reason.text,
             client);
         tally.loggedAddress = client.address();
-        tally.loggedRefusals = refusals;
+        tally.loggedRejections = rejections;
       }
     }
   }

@@ -20,7 +20,7 @@ public final class BoundedCache {
   private static final int ENTRY_OVERHEAD_BYTES = 256;
 
   /** Each eviction frees the cache's capacity divided by this number. */
-  private static final int EVICTED_PART = 8;
+  private static final int EVICTION_DIVISOR = 8;
 
   private static final class Entry {
     final Object value;
@@ -75,12 +75,14 @@ public final class BoundedCache {
   }
 
   /**
-   * Like {@link #put}, but keeps an existing value that satisfies {@code mayStay}.
+   * Like {@link #put}, but keeps an existing value that satisfies {@code keepExisting}.
    *
    * @return the existing value if it was kept, otherwise the new value
    */
-  public Object putUnless(Predicate<Object> mayStay, Object key, Object value, long heldBytes) {
-    Entry current = update(key, old -> old == null || !mayStay.test(old.value), value, heldBytes);
+  public Object putUnless(
+      Predicate<Object> keepExisting, Object key, Object value, long heldBytes) {
+    Entry current =
+        update(key, old -> old == null || !keepExisting.test(old.value), value, heldBytes);
     return current == null ? value : current.value;
   }
 
@@ -98,7 +100,7 @@ public final class BoundedCache {
       Object key, Predicate<@Nullable Entry> replace, Object value, long heldBytes) {
     Entry added = new Entry(value, heldBytes + ENTRY_OVERHEAD_BYTES, clock.addAndGet(2) - 1);
     long capacityBytes = memory.capacityBytes();
-    long bytesAfterEviction = capacityBytes - capacityBytes / EVICTED_PART;
+    long bytesAfterEviction = capacityBytes - capacityBytes / EVICTION_DIVISOR;
     boolean fits = added.bytes <= bytesAfterEviction;
     Entry current =
         entries.compute(

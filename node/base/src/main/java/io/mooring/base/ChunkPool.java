@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class ChunkPool {
 
   private final int maxChunks;
-  private final AtomicInteger made = new AtomicInteger();
+  private final AtomicInteger allocated = new AtomicInteger();
 
   /** Used as a stack, because the most recently returned chunk may still be in the CPU cache. */
   private final ConcurrentLinkedDeque<ByteBuffer> free = new ConcurrentLinkedDeque<>();
@@ -30,7 +30,7 @@ public final class ChunkPool {
    * Lent chunks that will never be returned. They count against the limit until they are garbage
    * collected, which may take a long time because direct memory does not trigger collections.
    */
-  private final Set<Reference<ByteBuffer>> forgotten = ConcurrentHashMap.newKeySet();
+  private final Set<Reference<ByteBuffer>> abandoned = ConcurrentHashMap.newKeySet();
 
   private final ReferenceQueue<ByteBuffer> collected = new ReferenceQueue<>();
 
@@ -46,11 +46,11 @@ public final class ChunkPool {
       return chunk;
     }
     for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
-      forgotten.remove(gone);
-      made.decrementAndGet();
+      abandoned.remove(gone);
+      allocated.decrementAndGet();
     }
-    if (made.incrementAndGet() > maxChunks) {
-      made.decrementAndGet();
+    if (allocated.incrementAndGet() > maxChunks) {
+      allocated.decrementAndGet();
       return null;
     }
     return ByteBuffer.allocateDirect(WireBuffer.CHUNK_BYTES);
@@ -64,12 +64,12 @@ public final class ChunkPool {
   /**
    * Abandons a lent chunk. The pool may allocate a replacement once it has been garbage collected.
    */
-  void forget(ByteBuffer chunk) {
-    forgotten.add(new PhantomReference<>(chunk, collected));
+  void abandon(ByteBuffer chunk) {
+    abandoned.add(new PhantomReference<>(chunk, collected));
   }
 
   /** Returns the number of chunks currently lent. */
   int lent() {
-    return made.get() - free.size() - forgotten.size();
+    return allocated.get() - free.size() - abandoned.size();
   }
 }

@@ -31,7 +31,8 @@ public final class IoReason {
         String.valueOf(
             fault instanceof FileSystemException named ? named.getReason() : fault.getMessage());
     return DISK_FULL_TEXTS.stream().anyMatch(message::contains)
-        || OperatingSystem.DISK_FULL_ERRORS.stream().anyMatch(number -> describes(message, number));
+        || OperatingSystem.DISK_FULL_ERRORS.stream()
+            .anyMatch(number -> matchesErrno(message, number));
   }
 
   /**
@@ -39,7 +40,7 @@ public final class IoReason {
    * only the C library's localized text, so we compare it with the same library's text for that
    * errno, obtained through Netty's native transport.
    */
-  private static boolean describes(String message, int number) {
+  private static boolean matchesErrno(String message, int number) {
     if (!Epoll.isAvailable()) {
       return false;
     }

@@ -80,7 +80,7 @@ public final class MemberUrl {
   }
 
   /** Returns why the URL is invalid, or null if a member can listen on it. */
-  public static @Nullable String fault(URI url) {
+  public static @Nullable String validationError(URI url) {
     if (!SCHEMES.contains(String.valueOf(url.getScheme()))) {
       return "must be a list of URLs like http://127.0.0.1:2379";
     }
@@ -105,6 +105,6 @@ public final class MemberUrl {
    * port 0.
    */
   public static boolean isReachable(URI url) {
-    return fault(url) == null && (socketPath(url) != null || port(url) > 0);
+    return validationError(url) == null && (socketPath(url) != null || port(url) > 0);
   }
 }

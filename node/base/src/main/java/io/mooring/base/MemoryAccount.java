@@ -25,7 +25,7 @@ public final class MemoryAccount {
   private final MemoryLedger.@Nullable Pool pool;
   private final @Nullable MemoryAccount parent;
   private final AtomicLong usedBytes = new AtomicLong();
-  private final AtomicLong refusals = new AtomicLong();
+  private final AtomicLong rejections = new AtomicLong();
   private final AtomicLong shortages = new AtomicLong();
   private volatile @Nullable LongConsumer evictTo;
 
@@ -75,22 +75,22 @@ public final class MemoryAccount {
     long before;
     do {
       before = usedBytes.get();
-      if (!claim(before + bytes, fraction)) {
-        refusals.incrementAndGet();
+      if (!ensureCapacity(before + bytes, fraction)) {
+        rejections.incrementAndGet();
         return false;
       }
     } while (!usedBytes.compareAndSet(before, before + bytes));
-    long stepBytes = steps(before + bytes) - steps(before);
+    long stepBytes = roundDownToStep(before + bytes) - roundDownToStep(before);
     // Another account may have borrowed the same bytes concurrently. If so, at least one of the two
     // sees both updates here.
-    boolean overdrawn = !holds(before + bytes, 1);
+    boolean overdrawn = !fits(before + bytes, 1);
     if (parent != null && stepBytes > 0 && !parent.tryAcquire(stepBytes)) {
       parent.add(stepBytes); // rolled back below with the rest
       overdrawn = true;
     }
     if (overdrawn) {
       add(-bytes);
-      refusals.incrementAndGet();
+      rejections.incrementAndGet();
     }
     return !overdrawn;
   }
@@ -99,9 +99,9 @@ public final class MemoryAccount {
    * Like {@link #tryAcquire}, but an empty account accepts any size. For queues that must make
    * progress and whose element size is bounded elsewhere.
    */
-  public boolean tryAcquireOrFirst(long bytes) {
+  public boolean tryAcquireOrIfEmpty(long bytes) {
     if (usedBytes.get() == 0 && usedBytes.compareAndSet(0, bytes)) {
-      passOn(0, bytes);
+      updateParent(0, bytes);
       return true;
     }
     return tryAcquire(bytes);
@@ -125,17 +125,17 @@ public final class MemoryAccount {
 
   private long add(long bytes) {
     long after = usedBytes.addAndGet(bytes);
-    passOn(after - bytes, after);
+    updateParent(after - bytes, after);
     return after;
   }
 
-  private void passOn(long before, long after) {
-    if (parent != null && steps(after) != steps(before)) {
-      parent.add(steps(after) - steps(before));
+  private void updateParent(long before, long after) {
+    if (parent != null && roundDownToStep(after) != roundDownToStep(before)) {
+      parent.add(roundDownToStep(after) - roundDownToStep(before));
     }
   }
 
-  private static long steps(long bytes) {
+  private static long roundDownToStep(long bytes) {
     return bytes - bytes % STEP_BYTES;
   }
 
@@ -147,7 +147,7 @@ public final class MemoryAccount {
    */
   public boolean requestCapacity(long bytes) {
     long heldBytes = usedBytes.get();
-    return claim(heldBytes + bytes, 1)
+    return ensureCapacity(heldBytes + bytes, 1)
         && (parent == null || parent.requestCapacity(heldBytes % STEP_BYTES + bytes));
   }
 
@@ -156,20 +156,20 @@ public final class MemoryAccount {
    * performance.
    */
   public boolean canSpare(long bytes) {
-    return holds(usedBytes.get() + bytes, SPARE_FRACTION);
+    return fits(usedBytes.get() + bytes, SPARE_FRACTION);
   }
 
   /** Returns whether the usage exceeds a fraction of the capacity. */
   public boolean exceeds(double fraction) {
-    return !claim(usedBytes.get(), fraction);
+    return !ensureCapacity(usedBytes.get(), fraction);
   }
 
   /**
    * Returns whether {@code totalBytes} fits, shrinking caches if necessary. Reports a shortage if
    * it does not.
    */
-  private boolean claim(long totalBytes, double fraction) {
-    while (!holds(totalBytes, fraction)) {
+  private boolean ensureCapacity(long totalBytes, double fraction) {
+    while (!fits(totalBytes, fraction)) {
       if (pool == null || totalBytes > fraction * maxCapacityBytes()) {
         countShortage();
         return false;
@@ -183,7 +183,7 @@ public final class MemoryAccount {
     return true;
   }
 
-  private boolean holds(long totalBytes, double fraction) {
+  private boolean fits(long totalBytes, double fraction) {
     return totalBytes <= fraction * guaranteedBytes || totalBytes <= fraction * capacityBytes();
   }
 
@@ -204,13 +204,13 @@ public final class MemoryAccount {
   }
 
   /** Counts a request that was rejected before it reached this account. */
-  public void countRefusal() {
-    refusals.incrementAndGet();
+  public void countRejection() {
+    rejections.incrementAndGet();
   }
 
   /** Returns the number of rejected requests. */
-  public long refusals() {
-    return refusals.get();
+  public long rejections() {
+    return rejections.get();
   }
 
   /**

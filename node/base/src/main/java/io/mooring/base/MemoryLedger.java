@@ -31,29 +31,29 @@ import java.util.stream.Stream;
  */
 public final class MemoryLedger {
 
-  private static final int UNASSIGNED_HEAP_PART = 16;
+  private static final int UNASSIGNED_HEAP_DIVISOR = 16;
 
   /** The last 1/16 of the pool is reserved for {@link Kind#ESSENTIAL} accounts. */
-  private static final int ESSENTIAL_POOL_PART = 16;
+  private static final int ESSENTIAL_POOL_DIVISOR = 16;
 
   /**
    * The minimum pool size, as a divisor of the heap. Without it, clients could not delete keys from
    * a store that is over its limit.
    */
-  private static final int MIN_POOL_HEAP_PART = 32;
+  private static final int MIN_POOL_HEAP_DIVISOR = 32;
 
   /**
    * A lender keeps this fraction (1/n) of its limit as headroom, so that it can grow while caches
    * shrink.
    */
-  private static final int HEADROOM_PART = 16;
+  private static final int HEADROOM_DIVISOR = 16;
 
   /** Long-lived client state may use at most this fraction (1/n) of the heap. */
-  private static final int LASTING_HEAP_PART = 2;
+  private static final int LASTING_HEAP_DIVISOR = 2;
 
   // Transient accounts keep min(heap / 16, pool / 4) of the pool.
-  private static final int TRANSIENT_HEAP_PART = 16;
-  private static final int TRANSIENT_POOL_PART = 4;
+  private static final int TRANSIENT_HEAP_DIVISOR = 16;
+  private static final int TRANSIENT_POOL_DIVISOR = 4;
 
   /**
    * The largest holder must leave 1/7 of its usage free for other clients; see {@code FairShares}.
@@ -64,7 +64,7 @@ public final class MemoryLedger {
    * A single client can always use the whole pool or this fraction (1/n) of the heap, whichever is
    * smaller.
    */
-  private static final int LONE_CLIENT_HEAP_PART = 4;
+  private static final int SINGLE_CLIENT_HEAP_DIVISOR = 4;
 
   /** Long enough to outlast a write burst, or catching up after a restart. */
   private static final long BACKLOG_GRACE_NS = TimeUnit.SECONDS.toNanos(10);
@@ -89,7 +89,7 @@ public final class MemoryLedger {
   private volatile long promisedBytes;
 
   private volatile boolean lendsMore = true;
-  private long followedNs = NEVER;
+  private long lastCaughtUpNs = NEVER;
 
   /** Creates a ledger with the default limits. */
   public MemoryLedger(long heapBytes) {
@@ -114,8 +114,8 @@ public final class MemoryLedger {
             .toList();
     this.lastingGuaranteedBytes =
         lastingAccounts.stream().mapToLong(MemoryAccount::guaranteedBytes).sum();
-    long leftBytes = heapBytes - heapBytes / UNASSIGNED_HEAP_PART - guaranteedBytes();
-    this.poolBytes = Math.max(leftBytes, heapBytes / MIN_POOL_HEAP_PART);
+    long leftBytes = heapBytes - heapBytes / UNASSIGNED_HEAP_DIVISOR - guaranteedBytes();
+    this.poolBytes = Math.max(leftBytes, heapBytes / MIN_POOL_HEAP_DIVISOR);
   }
 
   private MemoryAccount open(MemoryUse use, long limitBytes) {
@@ -137,7 +137,7 @@ public final class MemoryLedger {
 
   /** Returns how much additional memory the member's settings may set aside. */
   public long spareBytes() {
-    return poolBytes - heapBytes / MIN_POOL_HEAP_PART;
+    return poolBytes - heapBytes / MIN_POOL_HEAP_DIVISOR;
   }
 
   /** Returns the maximum combined usage of all accounts. */
@@ -181,11 +181,12 @@ public final class MemoryLedger {
   /** Returns the current combined capacity of the essential and lasting accounts. */
   public long lastingCapacityBytes() {
     long bytes = poolWithIdleBytes();
-    long transientBytes = Math.min(heapBytes / TRANSIENT_HEAP_PART, bytes / TRANSIENT_POOL_PART);
+    long transientBytes =
+        Math.min(heapBytes / TRANSIENT_HEAP_DIVISOR, bytes / TRANSIENT_POOL_DIVISOR);
     long availableBytes = lendsMore ? bytes - transientBytes : 0;
     // Even with a large store, a single client can use the whole pool and still leave headroom for
     // the others.
-    long loneBytes = Math.min(Math.min(bytes, poolBytes), heapBytes / LONE_CLIENT_HEAP_PART);
+    long loneBytes = Math.min(Math.min(bytes, poolBytes), heapBytes / SINGLE_CLIENT_HEAP_DIVISOR);
     long minBytes = Math.max(promisedBytes, (long) (WITH_HEADROOM * loneBytes));
     return Math.min(Math.max(availableBytes, minBytes), maxLastingBytes());
   }
@@ -200,7 +201,7 @@ public final class MemoryLedger {
     for (Lender lender : lenders) {
       bytes += lender.use == MemoryUse.STORE ? account(lender.use).limitBytes() : 0;
     }
-    return Math.min(bytes, heapBytes / LASTING_HEAP_PART);
+    return Math.min(bytes, heapBytes / LASTING_HEAP_DIVISOR);
   }
 
   /** Returns how much of a lender's limit is unavailable because clients hold it long-term. */
@@ -218,7 +219,7 @@ public final class MemoryLedger {
    */
   private long minPoolBytes() {
     long heldBytes = Math.max(promisedBytes, lastingBytes());
-    return Math.max(0, heldBytes - lastingGuaranteedBytes) + heapBytes / MIN_POOL_HEAP_PART;
+    return Math.max(0, heldBytes - lastingGuaranteedBytes) + heapBytes / MIN_POOL_HEAP_DIVISOR;
   }
 
   /** Returns the combined usage of the essential and lasting accounts. */
@@ -235,16 +236,16 @@ public final class MemoryLedger {
    * shrunk below the total borrowed from it, reclaims memory from caches and slow readers. Called
    * several times per second, from a single thread.
    *
-   * @param followsLog false while the member has a large backlog of committed writes. After a grace
+   * @param caughtUp false while the member has a large backlog of committed writes. After a grace
    *     period the ledger stops lending more, because the store may need the memory as it catches
    *     up. Having no leader does not count, because the survivor of an outage receives the clients
    *     of all members
    */
-  public void reclaim(boolean followsLog, long nowNs) {
-    if (followsLog || followedNs == NEVER) {
-      followedNs = nowNs;
+  public void reclaim(boolean caughtUp, long nowNs) {
+    if (caughtUp || lastCaughtUpNs == NEVER) {
+      lastCaughtUpNs = nowNs;
     }
-    lendsMore = nowNs - followedNs < BACKLOG_GRACE_NS;
+    lendsMore = nowNs - lastCaughtUpNs < BACKLOG_GRACE_NS;
     promisedBytes = Math.min(lastingCapacityBytes(), (long) (WITH_HEADROOM * lastingBytes()));
     while (borrowedBytes() > currentPoolBytes()) {
       if (!shrinkCaches()) {
@@ -276,7 +277,7 @@ public final class MemoryLedger {
     for (Lender lender : lenders) {
       bytes += idleBytes(lender);
     }
-    return Math.max(bytes, heapBytes / MIN_POOL_HEAP_PART);
+    return Math.max(bytes, heapBytes / MIN_POOL_HEAP_DIVISOR);
   }
 
   /**
@@ -285,7 +286,7 @@ public final class MemoryLedger {
   private long idleBytes(Lender lender) {
     long limitBytes = account(lender.use).limitBytes();
     long unusedBytes = limitBytes - lender.usedBytes.getAsLong();
-    return unusedBytes < 0 ? unusedBytes : Math.max(0, unusedBytes - limitBytes / HEADROOM_PART);
+    return unusedBytes < 0 ? unusedBytes : Math.max(0, unusedBytes - limitBytes / HEADROOM_DIVISOR);
   }
 
   private boolean shrinkCaches() {
@@ -330,7 +331,7 @@ public final class MemoryLedger {
       return switch (borrower.kind()) {
         case SET_ASIDE -> 0;
         case ESSENTIAL -> bytes;
-        case LASTING, TRANSIENT -> bytes - Math.min(bytes, poolBytes) / ESSENTIAL_POOL_PART;
+        case LASTING, TRANSIENT -> bytes - Math.min(bytes, poolBytes) / ESSENTIAL_POOL_DIVISOR;
       };
     }
 

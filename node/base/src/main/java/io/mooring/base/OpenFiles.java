@@ -17,15 +17,15 @@ public final class OpenFiles {
   /** Descriptors per event loop: one each for epoll, wakeups and the timer. */
   private static final int EVENT_LOOP_FILES = 3;
 
-  private static final int EVENT_LOOPS_PART = 4;
-  private static final int PROBES_PART = 16;
+  private static final int EVENT_LOOPS_DIVISOR = 4;
+  private static final int PROBES_DIVISOR = 16;
 
   /** The number of client event loops that fit in a quarter of the descriptors. */
   public static final int MAX_EVENT_LOOPS =
-      Math.max(1, LIMIT / EVENT_LOOPS_PART / EVENT_LOOP_FILES);
+      Math.max(1, LIMIT / EVENT_LOOPS_DIVISOR / EVENT_LOOP_FILES);
 
   /** {@link Limits#PROBES}, reduced if the descriptor limit is low. */
-  public static final int MAX_PROBES = Math.max(1, Math.min(Limits.PROBES, LIMIT / PROBES_PART));
+  public static final int MAX_PROBES = Math.max(1, Math.min(Limits.PROBES, LIMIT / PROBES_DIVISOR));
 
   private OpenFiles() {}
 

@@ -34,7 +34,7 @@ public record Resources(long heapBytes, int processors) {
   }
 
   /** Returns the smaller of {@code bytes} and 1/{@code heapPart} of the heap. */
-  public long smaller(long bytes, int heapPart) {
+  public long capToHeapFraction(long bytes, int heapPart) {
     return Math.min(bytes, ofHeap(heapPart));
   }
 

@@ -35,7 +35,7 @@ public final class WireBuffer {
   private byte[] chunk;
 
   /** The current chunk, if it is from the pool. Its position stays at 0. */
-  private @Nullable ByteBuffer lent;
+  private @Nullable ByteBuffer pooledChunk;
 
   /** Bytes written to the current chunk, of either kind. */
   private int used;
@@ -55,7 +55,7 @@ public final class WireBuffer {
    * Creates a buffer.
    *
    * @param pool supplies the chunks after the first, or null to use the heap. With a pool, the
-   *     owner must eventually call {@link #recycle} or {@link #forget}
+   *     owner must eventually call {@link #recycle} or {@link #abandon}
    */
   public WireBuffer(int firstChunkBytes, @Nullable ChunkPool pool) {
     this.pool = pool;
@@ -89,7 +89,7 @@ public final class WireBuffer {
   /** Adds a length-delimited field. The bytes are copied; the source's position is unchanged. */
   public void bytesField(int number, ByteBuffer source) {
     int length = source.remaining();
-    ByteBuffer to = lent;
+    ByteBuffer to = pooledChunk;
     if (to != null && CHUNK_BYTES - used - 2 * MAX_VARINT_BYTES >= length) {
       // Fast path for nearly every key-value in a large list, with a single capacity check.
       int at = putVarint(to, putVarint(to, used, (long) number << 3 | LENGTH_DELIMITED), length);
@@ -110,10 +110,10 @@ public final class WireBuffer {
   /** Adds an unsigned varint. */
   public void varint(long value) {
     ensure(MAX_VARINT_BYTES);
-    if (lent == null) {
+    if (pooledChunk == null) {
       used = putVarint(chunk, used, value);
     } else {
-      used = putVarint(lent, used, value);
+      used = putVarint(pooledChunk, used, value);
     }
   }
 
@@ -159,10 +159,10 @@ public final class WireBuffer {
   }
 
   private void copy(ByteBuffer source, int from, int length) {
-    if (lent == null) {
+    if (pooledChunk == null) {
       source.get(from, chunk, used, length);
     } else {
-      lent.put(used, source, from, length);
+      pooledChunk.put(used, source, from, length);
     }
     used += length;
   }
@@ -170,10 +170,10 @@ public final class WireBuffer {
   /** Adds bytes without a tag or length. */
   public void bytes(byte[] source, int from, int length) {
     ensure(length);
-    if (lent == null) {
+    if (pooledChunk == null) {
       System.arraycopy(source, from, chunk, used, length);
     } else {
-      lent.put(used, source, from, length);
+      pooledChunk.put(used, source, from, length);
     }
     used += length;
   }
@@ -182,7 +182,7 @@ public final class WireBuffer {
   public void message(MessageLite message) {
     int length = message.getSerializedSize();
     ensure(length);
-    if (lent != null) {
+    if (pooledChunk != null) {
       bytes(message.toByteArray(), 0, length);
       return;
     }
@@ -203,7 +203,7 @@ public final class WireBuffer {
     fullBytes = Math.addExact(fullBytes, other.fullBytes);
     chunk = other.chunk;
     used = other.used;
-    lent = other.lent;
+    pooledChunk = other.pooledChunk;
     pool = pool == null ? other.pool : pool;
     borrow(other.borrowed);
     other.borrowed = List.of();
@@ -226,7 +226,7 @@ public final class WireBuffer {
    * null.
    */
   public byte @Nullable [] onlyChunk() {
-    return fullBytes == 0 && lent == null ? chunk : null;
+    return fullBytes == 0 && pooledChunk == null ? chunk : null;
   }
 
   /** Returns a copy of all bytes in one array. */
@@ -271,9 +271,9 @@ public final class WireBuffer {
    * Abandons the borrowed chunks to the garbage collector, for when a connection may still be
    * reading them. Has no effect after {@link #recycle}.
    */
-  public void forget() {
+  public void abandon() {
     if (pool != null) {
-      borrowed.forEach(pool::forget);
+      borrowed.forEach(pool::abandon);
       borrowed = List.of();
     }
   }
@@ -284,25 +284,25 @@ public final class WireBuffer {
       return;
     }
     seal();
-    lent = pool == null || byteCount > CHUNK_BYTES ? null : pool.take();
-    if (lent == null) {
+    pooledChunk = pool == null || byteCount > CHUNK_BYTES ? null : pool.take();
+    if (pooledChunk == null) {
       // Grow gradually: a transaction has one small buffer per operation, and these must not jump
       // to a full chunk.
       int doubled = (int) Math.min(CHUNK_BYTES, 2 * ((long) fullBytes + byteCount));
       chunk = new byte[Math.max(doubled, byteCount)];
     } else {
       chunk = NO_CHUNK;
-      borrow(List.of(lent));
+      borrow(List.of(pooledChunk));
     }
   }
 
   private int room() {
-    return (lent == null ? chunk.length : CHUNK_BYTES) - used;
+    return (pooledChunk == null ? chunk.length : CHUNK_BYTES) - used;
   }
 
   /** Returns the written part of the current chunk. */
   private ByteBuffer written() {
-    return lent == null ? ByteBuffer.wrap(chunk, 0, used) : lent.slice(0, used);
+    return pooledChunk == null ? ByteBuffer.wrap(chunk, 0, used) : pooledChunk.slice(0, used);
   }
 
   private void borrow(List<ByteBuffer> chunks) {
@@ -318,6 +318,6 @@ public final class WireBuffer {
       fullBytes = Math.addExact(fullBytes, used);
       used = 0;
     }
-    lent = null;
+    pooledChunk = null;
   }
 }

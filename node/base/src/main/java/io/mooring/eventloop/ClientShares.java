@@ -49,7 +49,7 @@ public final class ClientShares {
    * The largest fraction (1/n) of its headroom that a sole address can leave for other reads while
    * still getting its full share.
    */
-  private static final int READS_HEADROOM_PART = 4;
+  private static final int READS_HEADROOM_DIVISOR = 4;
 
   /** The usage above which the largest holder is logged. The alert uses the same threshold. */
   private static final double WARNING_FRACTION = 0.8;
@@ -128,9 +128,12 @@ public final class ClientShares {
     return traffic;
   }
 
-  /** Returns the {@link Holder} for a new connection. The address is empty for a Unix socket. */
-  public Holder connect(String address, int port) {
-    return new Holder(this, address, port, connections.incrementAndGet(), "", "");
+  /**
+   * Returns the {@link ClientIdentity} for a new connection. The address is empty for a Unix
+   * socket.
+   */
+  public ClientIdentity connect(String address, int port) {
+    return new ClientIdentity(this, address, port, connections.incrementAndGet(), "", "");
   }
 
   /** Returns the total usage of a resource by all clients. */
@@ -183,7 +186,7 @@ public final class ClientShares {
     return Check.present(memory.get(account), "an account of another ledger");
   }
 
-  boolean tryAcquire(Holder holder, Resource resource) {
+  boolean tryAcquire(ClientIdentity holder, Resource resource) {
     // A query ties up its connection, which was admitted before its user and namespace were known.
     long maxFree =
         resource == Resource.WAITING_QUERIES
@@ -192,7 +195,7 @@ public final class ClientShares {
     return of(resource).tryAddOne(holder, capacity(resource), maxFree);
   }
 
-  boolean tryAcquire(Holder holder, MemoryAccount account, long bytes, Margin margin) {
+  boolean tryAcquire(ClientIdentity holder, MemoryAccount account, long bytes, Margin margin) {
     long capacityBytes = (long) (capacity(Resource.MEMORY) * (1 + margin.fraction));
     return of(account)
         .tryAdd(
@@ -201,11 +204,12 @@ public final class ClientShares {
             headroomBytes -> {
               long freeBytes = capacityBytes - held(Resource.MEMORY);
               boolean fits = freeBytes > headroomBytes && freeBytes >= bytes;
-              return fits ? account.tryAcquire(bytes) : refuse(account);
+              return fits ? account.tryAcquire(bytes) : reject(account);
             });
   }
 
-  boolean tryAcquireReply(Holder holder, MemoryAccount account, long bytes, double fraction) {
+  boolean tryAcquireReply(
+      ClientIdentity holder, MemoryAccount account, long bytes, double fraction) {
     // Requesting the headroom shrinks caches and causes slow readers to be disconnected.
     return of(account)
         .tryAdd(
@@ -214,7 +218,7 @@ public final class ClientShares {
             headroomBytes ->
                 account.requestCapacity(headroomBytes)
                     ? account.tryAcquire(bytes, fraction - keptForReads(account, headroomBytes))
-                    : refuse(account));
+                    : reject(account));
   }
 
   /**
@@ -224,11 +228,11 @@ public final class ClientShares {
   private static double keptForReads(MemoryAccount account, long headroomBytes) {
     return headroomBytes == 0
         ? 0
-        : (double) headroomBytes / READS_HEADROOM_PART / account.capacityBytes();
+        : (double) headroomBytes / READS_HEADROOM_DIVISOR / account.capacityBytes();
   }
 
-  private static boolean refuse(MemoryAccount account) {
-    account.countRefusal();
+  private static boolean reject(MemoryAccount account) {
+    account.countRejection();
     return false;
   }
 

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Counts the recent traffic of each client, identified by its user and address.
  *
  * <p>Counts are kept for the current period and the previous one, so they outlive short connections
- * and need no other expiry. Each thread has its own counters for a client, which a {@link Holder}
- * looks up once per period and then increments without synchronization. A report may therefore miss
- * the latest increments.
+ * and need no other expiry. Each thread has its own counters for a client, which a {@link
+ * ClientIdentity} looks up once per period and then increments without synchronization. A report
+ * may therefore miss the latest increments.
  *
  * <p>Thread-safe.
  */

@@ -35,7 +35,7 @@ final class FairShares {
    * Even a host that holds nothing must leave this fraction (1/n) of its user's and namespace's
    * headroom free.
    */
-  private static final int OTHER_TEAMS_PART = 4;
+  private static final int OTHER_TEAMS_DIVISOR = 4;
 
   /**
    * A level at which clients are grouped. A sole holder can use multiple / (multiple + 1) of the
@@ -94,7 +94,7 @@ final class FairShares {
    *
    * @param tryTake given the client's headroom, acquires the amount if more than that is free
    */
-  synchronized boolean tryAdd(Holder holder, long amount, LongPredicate tryTake) {
+  synchronized boolean tryAdd(ClientIdentity holder, long amount, LongPredicate tryTake) {
     if (!tryTake.test(headroomOf(holder))) {
       return false;
     }
@@ -107,7 +107,7 @@ final class FairShares {
     return true;
   }
 
-  private long headroomOf(Holder holder) {
+  private long headroomOf(ClientIdentity holder) {
     long hostHeld = 0;
     long hostHeadroom = 0;
     long teamHeadroom = 0;
@@ -125,7 +125,7 @@ final class FairShares {
         case USER, NAMESPACE -> teamHeadroom = Math.max(teamHeadroom, share.headroom());
       }
     }
-    long forOtherTeams = (teamHeadroom + OTHER_TEAMS_PART - 1) / OTHER_TEAMS_PART;
+    long forOtherTeams = (teamHeadroom + OTHER_TEAMS_DIVISOR - 1) / OTHER_TEAMS_DIVISOR;
     long forSmallerHosts = Math.min(teamHeadroom, SMALL_HOST_MULTIPLE * hostHeld);
     return Math.max(hostHeadroom, Math.max(forOtherTeams, forSmallerHosts));
   }
@@ -142,12 +142,12 @@ final class FairShares {
    *
    * @param maxFree how many more units fit in the free memory
    */
-  boolean tryAddOne(Holder holder, long limit, long maxFree) {
+  boolean tryAddOne(ClientIdentity holder, long limit, long maxFree) {
     return tryAdd(
         holder, 1, headroom -> Math.min(maxFree, limit + largest.headroom() - total) > headroom);
   }
 
-  synchronized void remove(Holder holder, long amount) {
+  synchronized void remove(ClientIdentity holder, long amount) {
     for (ShareKey key : holder.keys()) {
       Share share = Check.present(shares.get(key), "a share was released twice");
       share.held -= amount;

@@ -93,17 +93,17 @@ public final class Mailbox<T> {
   }
 
   private void drain() {
-    List<T> turn = new ArrayList<>();
+    List<T> batch = new ArrayList<>();
     for (T value = queue.poll(); value != null; value = queue.poll()) {
-      turn.add(value);
-      if (turn.size() == capacity) {
+      batch.add(value);
+      if (batch.size() == capacity) {
         break;
       }
     }
-    waiting.addAndGet(-turn.size());
+    waiting.addAndGet(-batch.size());
     schedule();
-    if (!turn.isEmpty()) {
-      receiver.accept(turn);
+    if (!batch.isEmpty()) {
+      receiver.accept(batch);
     }
   }
 }

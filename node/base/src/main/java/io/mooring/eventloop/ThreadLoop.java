@@ -106,13 +106,13 @@ public final class ThreadLoop implements Loop, AutoCloseable {
   }
 
   private void run() {
-    List<Runnable> turn = new ArrayList<>();
+    List<Runnable> batch = new ArrayList<>();
     try {
-      while (awaitTurn(turn)) {
-        for (Runnable task : turn) {
+      while (awaitBatch(batch)) {
+        for (Runnable task : batch) {
           task.run();
         }
-        turn.clear();
+        batch.clear();
       }
     } catch (Throwable e) {
       lock.lock();
@@ -127,18 +127,18 @@ public final class ThreadLoop implements Loop, AutoCloseable {
   }
 
   /**
-   * Waits for tasks and moves them into {@code turn}.
+   * Waits for tasks and moves them into {@code batch}.
    *
    * @return false if the loop is closed and every task has run
    */
-  private boolean awaitTurn(List<Runnable> turn) throws InterruptedException {
+  private boolean awaitBatch(List<Runnable> batch) throws InterruptedException {
     lock.lock();
     try {
       while (true) {
-        turn.addAll(arrivals);
+        batch.addAll(arrivals);
         arrivals.clear();
-        long waitNs = takeDue(turn);
-        if (!turn.isEmpty()) {
+        long waitNs = takeDue(batch);
+        if (!batch.isEmpty()) {
           return true;
         }
         if (closing) {
@@ -156,11 +156,11 @@ public final class ThreadLoop implements Loop, AutoCloseable {
   }
 
   /**
-   * Moves the timers that are due into {@code turn}.
+   * Moves the timers that are due into {@code batch}.
    *
    * @return the nanoseconds until the next timer, or {@link Long#MAX_VALUE} if there is none
    */
-  private long takeDue(List<Runnable> turn) {
+  private long takeDue(List<Runnable> batch) {
     long now = nowNs();
     for (Scheduled next = timers.peek(); next != null; next = timers.peek()) {
       if (!next.canceled && next.dueNs - now > 0) {
@@ -168,7 +168,7 @@ public final class ThreadLoop implements Loop, AutoCloseable {
       }
       timers.remove();
       if (!closing) {
-        turn.add(next);
+        batch.add(next);
       }
     }
     return Long.MAX_VALUE;

@@ -19,7 +19,7 @@ class MemberUrlTest {
     "http://[::1]:2379, ::1, 2379, true"
   })
   void readsHostAndPort(URI url, String host, int port, boolean address) {
-    assertThat(MemberUrl.fault(url)).isNull();
+    assertThat(MemberUrl.validationError(url)).isNull();
     assertThat(MemberUrl.isReachable(url)).isTrue();
     assertThat(MemberUrl.host(url)).isEqualTo(host);
     assertThat(MemberUrl.port(url)).isEqualTo(port);
@@ -38,6 +38,6 @@ class MemberUrlTest {
     "http://kv_1:2379/path, without a path"
   })
   void namesTheRuleThatAUrlBreaks(URI url, String rule) {
-    assertThat(MemberUrl.fault(url)).contains(rule);
+    assertThat(MemberUrl.validationError(url)).contains(rule);
   }
 }

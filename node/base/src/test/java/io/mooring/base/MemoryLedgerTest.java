@@ -158,8 +158,8 @@ class MemoryLedgerTest {
     assertThat(first.tryAcquire(2 * MIB)).isFalse();
     assertThat(first.tryAcquire(2 * MIB - 100)).isTrue();
     assertThat(second.tryAcquire(2 * MIB)).isFalse();
-    assertThat(second.tryAcquireOrFirst(4 * MIB)).isTrue();
-    assertThat(second.tryAcquireOrFirst(1)).isFalse();
+    assertThat(second.tryAcquireOrIfEmpty(4 * MIB)).isTrue();
+    assertThat(second.tryAcquireOrIfEmpty(1)).isFalse();
     first.release(2 * MIB);
     second.release(4 * MIB);
     assertThat(parent.usedBytes()).isZero();

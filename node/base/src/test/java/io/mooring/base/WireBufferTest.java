@@ -83,7 +83,7 @@ class WireBufferTest {
     expected.writeBytes(value);
     assertThat(outer.toByteArray()).isEqualTo(expected.toByteArray());
     outer.recycle();
-    inner.forget();
+    inner.abandon();
     assertThat(pool.lent()).isZero();
   }
 
@@ -92,7 +92,7 @@ class WireBufferTest {
   void forgottenChunksAreReplacedOnceTheyAreCollected() {
     List<WireBuffer> ofAConnection = new ArrayList<>(List.of(fill()));
     assertThat(pool.lent()).isEqualTo(LENT_CHUNKS);
-    ofAConnection.forEach(WireBuffer::forget);
+    ofAConnection.forEach(WireBuffer::abandon);
     ofAConnection.forEach(WireBuffer::recycle);
     assertThat(pool.lent()).isZero();
     assertThat(fill().chunks()).noneMatch(ByteBuffer::isDirect);

@@ -21,14 +21,14 @@ class ClientTrafficTest {
 
   private final ClientShares shares = new ClientShares(new MemoryLedger(1L << 30), () -> 100);
   private final ClientTraffic traffic = shares.traffic();
-  private final Holder ann = shares.connect("10.0.0.1", 1).as("ann");
+  private final ClientIdentity ann = shares.connect("10.0.0.1", 1).withUser("ann");
 
   @Test
   void connectionsAreSummedByUserAndAddress() {
     ann.countRequest(10);
-    shares.connect("10.0.0.1", 2).as("ann").countSent(7);
-    shares.connect("10.0.0.1", 3).refused(BackPressure.Reason.CONNECTIONS);
-    Holder.MEMBER.countRequest(1);
+    shares.connect("10.0.0.1", 2).withUser("ann").countSent(7);
+    shares.connect("10.0.0.1", 3).recordRejection(BackPressure.Reason.CONNECTIONS);
+    ClientIdentity.MEMBER.countRequest(1);
 
     assertThat(traffic.report().clients())
         .containsOnly(
@@ -67,7 +67,7 @@ class ClientTrafficTest {
     for (int i = 1; i < MAX_COUNTERS + 100; i++) {
       shares.connect("host" + i, 1).countRequest(0);
     }
-    shares.connect("10.0.0.1", 2).as("ann").countRequest(0);
+    shares.connect("10.0.0.1", 2).withUser("ann").countRequest(0);
 
     Map<Client, Totals> clients = traffic.report().clients();
     assertThat(clients.size()).isEqualTo(MAX_COUNTERS + 1);

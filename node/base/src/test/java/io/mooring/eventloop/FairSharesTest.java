@@ -46,7 +46,7 @@ class FairSharesTest {
     ledger.lendIdle(MemoryUse.CATALOGUE, catalogueBytes::get);
   }
 
-  private Holder from(String address) {
+  private ClientIdentity from(String address) {
     return shares.connect(address, 7);
   }
 
@@ -60,7 +60,7 @@ class FairSharesTest {
   }
 
   /** Creates watchers until one is refused, and returns their size in MiB. */
-  private long fill(Holder holder) {
+  private long fill(ClientIdentity holder) {
     return Math.round(untilRefused(() -> holder.tryAcquire(watchers, STEP_BYTES)) / 1024.0);
   }
 
@@ -74,17 +74,17 @@ class FairSharesTest {
   @Test
   void eachScopeIsRefusedBeforeTheOneAroundIt() {
     long capacity = shares.capacity(Resource.MEMORY);
-    fill(from("a").as("shop"));
+    fill(from("a").withUser("shop"));
     assertThat(watchers.usedBytes()).isCloseTo(capacity * 7 / 8, aStep());
     assertThat(shares.largestHolder(Resource.MEMORY)).isEqualTo("user shop at a (port 7)");
-    fill(from("a").as("shop"));
+    fill(from("a").withUser("shop"));
     assertThat(watchers.usedBytes()).isCloseTo(capacity * 11 / 12, aStep());
-    fill(from("b").as("shop"));
+    fill(from("b").withUser("shop"));
     assertThat(watchers.usedBytes()).isCloseTo(capacity * 15 / 16, aStep());
 
-    assertThat(fill(from("c").as("shop"))).isZero();
-    assertThat(fill(from("a").as("pay"))).isEqualTo(5);
-    assertThat(watchers.refusals()).isEqualTo(5);
+    assertThat(fill(from("c").withUser("shop"))).isZero();
+    assertThat(fill(from("a").withUser("pay"))).isEqualTo(5);
+    assertThat(watchers.rejections()).isEqualTo(5);
   }
 
   private static Offset<Long> aStep() {
@@ -92,10 +92,10 @@ class FairSharesTest {
   }
 
   /** Has hosts repeat a request in turns, until all of them are refused. */
-  private void leakTogether(int hosts, Predicate<Holder> request) {
-    List<Holder> leaking = new ArrayList<>();
+  private void leakTogether(int hosts, Predicate<ClientIdentity> request) {
+    List<ClientIdentity> leaking = new ArrayList<>();
     for (int i = 0; i < hosts; i++) {
-      leaking.add(from("leak" + i).as("shop"));
+      leaking.add(from("leak" + i).withUser("shop"));
     }
     while (!leaking.isEmpty()) {
       leaking.removeIf(request.negate());
@@ -104,12 +104,12 @@ class FairSharesTest {
 
   private void assertSmallHostsAndOtherUsersGetWatchers() {
     for (int i = 0; i < 20; i++) {
-      Holder small = from("small" + i).as("shop");
+      ClientIdentity small = from("small" + i).withUser("shop");
       for (int watcher = 0; watcher < 10; watcher++) {
         assertThat(small.tryAcquire(watchers, STEP_BYTES)).isTrue();
       }
     }
-    assertThat(from("other").as("pay").tryAcquire(watchers, MIB)).isTrue();
+    assertThat(from("other").withUser("pay").tryAcquire(watchers, MIB)).isTrue();
   }
 
   @ParameterizedTest
@@ -123,7 +123,7 @@ class FairSharesTest {
   @Test
   void smallHostsAreAdmittedAfterReplicasHaveLeakedOneByOne() {
     for (int i = 0; i < 20; i++) {
-      fill(from("leak" + i).as("shop"));
+      fill(from("leak" + i).withUser("shop"));
     }
 
     assertSmallHostsAndOtherUsersGetWatchers();
@@ -134,20 +134,20 @@ class FairSharesTest {
   void anyNumberOfSmallHostsLeavesMemoryToOtherUsers() {
     AtomicLong hosts = new AtomicLong();
     untilRefused(
-        () -> from("a" + hosts.incrementAndGet()).as("shop").tryAcquire(watchers, 32 << 10));
+        () -> from("a" + hosts.incrementAndGet()).withUser("shop").tryAcquire(watchers, 32 << 10));
 
-    assertThat(from("b").as("pay").tryAcquire(watchers, MIB)).isTrue();
+    assertThat(from("b").withUser("pay").tryAcquire(watchers, MIB)).isTrue();
   }
 
   @ParameterizedTest
   @EnumSource(names = {"WAITING_QUERIES", "CATALOGUE_STREAMS"})
   @Covers("G9")
   void aSmallHostGetsAPlaceInTheNamespaceOfALeak(Resource resource) {
-    leakTogether(3, leak -> leak.in("blue").tryAcquire(resource));
+    leakTogether(3, leak -> leak.withNamespace("blue").tryAcquire(resource));
 
     assertThat(shares.held(resource)).isEqualTo(shares.capacity(resource));
-    assertThat(from("small").as("shop").in("blue").tryAcquire(resource)).isTrue();
-    assertThat(from("other").as("pay").in("green").tryAcquire(resource)).isTrue();
+    assertThat(from("small").withUser("shop").withNamespace("blue").tryAcquire(resource)).isTrue();
+    assertThat(from("other").withUser("pay").withNamespace("green").tryAcquire(resource)).isTrue();
   }
 
   @Test
@@ -155,13 +155,13 @@ class FairSharesTest {
     double forReads = 15.0 / 16;
     leakTogether(3, leak -> leak.tryAcquireReply(replies, 8 * STEP_BYTES, forReads));
 
-    assertThat(from("small").as("shop").tryAcquireReply(replies, 100_000, forReads)).isTrue();
-    assertThat(from("other").as("pay").tryAcquireReply(replies, 100_000, forReads)).isTrue();
+    assertThat(from("small").withUser("shop").tryAcquireReply(replies, 100_000, forReads)).isTrue();
+    assertThat(from("other").withUser("pay").tryAcquireReply(replies, 100_000, forReads)).isTrue();
   }
 
   @Test
   void aLargeHolderStillGrowsBesideALeak() {
-    Holder apiServer = from("b");
+    ClientIdentity apiServer = from("b");
     assertThat(apiServer.tryAcquire(watchers, 30 * MIB)).isTrue();
 
     fill(from("a"));
@@ -171,7 +171,7 @@ class FairSharesTest {
 
   @Test
   void aHostThatLeaksConnectionsStillGetsCallsAndWatchers() {
-    Holder neighbour = from("a");
+    ClientIdentity neighbour = from("a");
     untilRefused(() -> from("a").tryAcquire(connections, ClientShares.CONNECTION_BYTES));
 
     assertThat(neighbour.tryAcquire(calls, MIB, Margin.CALL)).isTrue();
@@ -214,16 +214,16 @@ class FairSharesTest {
   @Covers("G9")
   void aNamespaceLeavesBlockingQueriesToOthersBehindItsProxyAndOnItsHosts() {
     Resource queries = Resource.WAITING_QUERIES;
-    List<Holder> blue = new ArrayList<>();
+    List<ClientIdentity> blue = new ArrayList<>();
     for (int hosts : new int[] {1, 1_000}) {
-      for (Holder next = from("a0").in("blue"); next.tryAcquire(queries); ) {
+      for (ClientIdentity next = from("a0").withNamespace("blue"); next.tryAcquire(queries); ) {
         blue.add(next);
-        next = from("a" + blue.size() % hosts).in("blue");
+        next = from("a" + blue.size() % hosts).withNamespace("blue");
       }
       // Small hosts get a part of the five places that the namespace leaves free.
       assertThat(blue).hasSize((int) shares.capacity(queries) + (hosts == 1 ? 0 : 3));
 
-      Holder shop = from("a0").in("shop");
+      ClientIdentity shop = from("a0").withNamespace("shop");
       assertThat(shop.tryAcquire(queries)).isTrue();
       shop.release(queries);
       blue.forEach(holder -> holder.release(queries));
@@ -233,7 +233,7 @@ class FairSharesTest {
 
   @Test
   void unreadRepliesLeaveMemoryForTheRepliesAndWatchersOfOthers() {
-    Holder reader = from("a");
+    ClientIdentity reader = from("a");
     untilRefused(() -> reader.tryAcquireReply(replies, STEP_BYTES, 1));
 
     assertThat(replies.usedBytes()).isCloseTo(replies.capacityBytes() * 7 / 8, aStep());
@@ -245,7 +245,7 @@ class FairSharesTest {
   @Test
   @Covers("J4")
   void aGrowingStoreLeavesClientsWhatTheyHoldAndLearnsWhatIsMissing() {
-    Holder leak = from("a");
+    ClientIdentity leak = from("a");
     long leakedBytes = fill(leak) * MIB;
 
     growStoreAndCatalogue();
@@ -275,7 +275,7 @@ class FairSharesTest {
   @Test
   @Covers("J4")
   void aMemberThatDoesNotFollowTheLogLendsNoMore() {
-    Holder client = from("a");
+    ClientIdentity client = from("a");
     assertThat(client.tryAcquire(watchers, 56 * MIB)).isTrue();
     ledger.reclaim(true, 0);
     long capacity = shares.capacity(Resource.MEMORY);
@@ -295,7 +295,7 @@ class FairSharesTest {
         .toList()
         .forEach(CompletableFuture::join);
 
-    assertThat(watchers.refusals()).isPositive();
+    assertThat(watchers.rejections()).isPositive();
     assertThat(shares.held(Resource.MEMORY)).isZero();
     assertThat(watchers.usedBytes()).isZero();
   }
@@ -303,7 +303,7 @@ class FairSharesTest {
   private void churn(Random random) {
     List<Runnable> releases = new ArrayList<>();
     for (int i = 0; i < 3_000; i++) {
-      Holder holder = from("a" + random.nextInt(5)).as("user" + random.nextInt(3));
+      ClientIdentity holder = from("a" + random.nextInt(5)).withUser("user" + random.nextInt(3));
       long bytes = 1 + random.nextLong(MIB);
       if (holder.tryAcquire(watchers, bytes)) {
         releases.add(() -> holder.release(watchers, bytes));

@@ -8,17 +8,17 @@ import java.util.Arrays;
 /** Reads a file through a buffer, which grows only if a single record does not fit. */
 final class FileWindow {
 
-  /** Returned by {@link #at} for a range that extends past the end of the file. */
+  /** Returned by {@link #load} for a range that extends past the end of the file. */
   static final int BEYOND_END = -1;
 
   private static final int NO_DATA = -1;
-  private static final int START_BYTES = 256 << 10;
-  private static final byte[] ZEROS = new byte[START_BYTES];
+  private static final int INITIAL_BUFFER_BYTES = 256 << 10;
+  private static final byte[] ZEROS = new byte[INITIAL_BUFFER_BYTES];
 
   private final String name;
   private final FileStore.File file;
   private final long size;
-  private ByteBuffer buffer = ByteBuffer.allocate(START_BYTES).limit(0);
+  private ByteBuffer buffer = ByteBuffer.allocate(INITIAL_BUFFER_BYTES).limit(0);
   private long bufferOffset;
 
   FileWindow(String name, FileStore.File file) {
@@ -35,7 +35,7 @@ final class FileWindow {
     return size;
   }
 
-  /** Returns the buffer, which is valid for the range most recently loaded by {@link #at}. */
+  /** Returns the buffer, which is valid for the range most recently loaded by {@link #load}. */
   ByteBuffer buffer() {
     return buffer;
   }
@@ -45,7 +45,7 @@ final class FileWindow {
    *
    * @return the range's position in the buffer, or {@link #BEYOND_END} if the file is too short
    */
-  int at(long offset, int bytes) {
+  int load(long offset, int bytes) {
     if (offset + bytes > size) {
       return BEYOND_END;
     }
@@ -67,9 +67,9 @@ final class FileWindow {
   long endOfData(long from, long before) {
     long limit = Math.min(before, size);
     long end = from;
-    for (long offset = from; offset < limit; offset += START_BYTES) {
-      int bytes = (int) Math.min(START_BYTES, limit - offset);
-      int start = at(offset, bytes);
+    for (long offset = from; offset < limit; offset += INITIAL_BUFFER_BYTES) {
+      int bytes = (int) Math.min(INITIAL_BUFFER_BYTES, limit - offset);
+      int start = load(offset, bytes);
       int last = lastNonZero(start, start + bytes);
       if (last != NO_DATA) {
         end = offset + (last - start) + 1;

@@ -13,11 +13,11 @@ public final class LogException extends RuntimeException {
 
   @Serial private static final long serialVersionUID = 1L;
 
-  private final boolean damage;
+  private final boolean corruption;
 
-  private LogException(String message, @Nullable IOException cause, boolean damage) {
+  private LogException(String message, @Nullable IOException cause, boolean corruption) {
     super(message, cause);
-    this.damage = damage;
+    this.corruption = corruption;
   }
 
   /** Creates an exception for a log that cannot be used but may be intact. */
@@ -31,8 +31,8 @@ public final class LogException extends RuntimeException {
   }
 
   /** Whether this error proves that data written to the log was lost or altered. */
-  public boolean isDamage() {
-    return damage;
+  public boolean isCorruption() {
+    return corruption;
   }
 
   /** Creates an exception for a failed file operation. */

@@ -26,14 +26,14 @@ final class LogOpener {
   private static final Logger LOG = LoggerFactory.getLogger(LogOpener.class);
 
   private static final List<String> OTHER_FILES =
-      List.of(CleanMark.NAME, SegmentLog.LOCK_FILE, SegmentLog.OWNER_FILE);
+      List.of(CleanShutdownMarker.NAME, SegmentLog.LOCK_FILE, SegmentLog.OWNER_FILE);
 
   private final FileStore store;
   private final LogConfig config;
   private final long anchorIndex;
   private @Nullable EntryId anchor;
   private LogReader.@Nullable Position anchorPosition;
-  private final ReplacedTails replacedTails = new ReplacedTails();
+  private final TruncatedSuffixes truncatedSuffixes = new TruncatedSuffixes();
 
   /**
    * The result of opening a log.
@@ -42,7 +42,7 @@ final class LogOpener {
    * @param file the active segment's file
    * @param anchor the entry at the anchor index, or null if the log does not contain it
    * @param anchorPosition the position just before the anchor's group
-   * @param replacedTails the entries that were replaced in the anchor's segment or later
+   * @param truncatedSuffixes the entries that were replaced in the anchor's segment or later
    * @param closedCleanly whether the clean-shutdown marker exists
    */
   record Opened(
@@ -51,7 +51,7 @@ final class LogOpener {
       LogTail tail,
       @Nullable EntryId anchor,
       LogReader.@Nullable Position anchorPosition,
-      ReplacedTails replacedTails,
+      TruncatedSuffixes truncatedSuffixes,
       boolean closedCleanly) {}
 
   LogOpener(FileStore store, LogConfig config, long anchorIndex) {
@@ -75,7 +75,7 @@ final class LogOpener {
           LogTail.startOf(first),
           EntryId.ZERO,
           null,
-          new ReplacedTails(),
+          new TruncatedSuffixes(),
           false);
     } catch (IOException e) {
       throw LogException.io(store.toString(), "creating", e);
@@ -106,10 +106,11 @@ final class LogOpener {
       List<String> names = new ArrayList<>(store.list());
       names.sort(null);
       List<Segment> segments = readSegments(names);
-      CleanMark mark = CleanMark.read(store, names);
-      LogTail tail = scan(segments, mark);
+      CleanShutdownMarker marker = CleanShutdownMarker.read(store, names);
+      LogTail tail = scan(segments, marker);
       FileStore.File file = store.open(segments.get(segments.size() - 1).name());
-      return new Opened(segments, file, tail, anchor, anchorPosition, replacedTails, mark != null);
+      return new Opened(
+          segments, file, tail, anchor, anchorPosition, truncatedSuffixes, marker != null);
     } catch (IOException e) {
       throw LogException.io(store.toString(), "opening", e);
     }
@@ -126,7 +127,7 @@ final class LogOpener {
         LOG.warn("Raft log {}: ignoring unknown file {}", store, name);
       }
     }
-    dropUnwritten(segmentNames);
+    deleteEmptyLastSegment(segmentNames);
     if (segmentNames.isEmpty()) {
       throw LogException.damaged("Raft log lost: no segment with content in " + store);
     }
@@ -135,7 +136,7 @@ final class LogOpener {
       segments.add(readHeader(name));
     }
     segments.sort(Comparator.comparingLong(Segment::sequence));
-    dropBeforeBeginning(segments);
+    deleteSegmentsBeforeRestart(segments);
     for (int i = 1; i < segments.size(); i++) {
       checkFollows(segments.get(i - 1), segments.get(i));
     }
@@ -146,9 +147,9 @@ final class LogOpener {
    * Deletes segments that precede the log's latest restart, in case {@link SegmentLog#restart} was
    * interrupted before it could delete them.
    */
-  private void dropBeforeBeginning(List<Segment> segments) throws IOException {
+  private void deleteSegmentsBeforeRestart(List<Segment> segments) throws IOException {
     int begin = segments.size() - 1;
-    while (begin > 0 && !segments.get(begin).begins()) {
+    while (begin > 0 && !segments.get(begin).startsLog()) {
       begin--;
     }
     List<Segment> garbage = segments.subList(0, begin);
@@ -168,7 +169,7 @@ final class LogOpener {
    * Removes the last segment if it is all zeros. The header is written first, so such a segment was
    * never used.
    */
-  private void dropUnwritten(List<String> names) throws IOException {
+  private void deleteEmptyLastSegment(List<String> names) throws IOException {
     if (names.isEmpty()) {
       return;
     }
@@ -195,21 +196,21 @@ final class LogOpener {
       Segment segment;
       try {
         segment = decodeHeader(names.get(0));
-      } catch (LogException damaged) {
+      } catch (LogException corrupt) {
         return; // open() reports the corruption
       }
       checkOwner(names.get(0), segment);
     }
   }
 
-  /** See {@link SegmentLog#beginning}. */
-  EntryId beginning() throws IOException {
+  /** See {@link SegmentLog#lastRestartPoint}. */
+  EntryId lastRestartPoint() throws IOException {
     Segment newest = null;
     for (String name : store.list()) {
       if (Segment.isName(name)) {
         Segment segment = readHeader(name);
         boolean newer = newest == null || segment.sequence() > newest.sequence();
-        newest = segment.begins() && newer ? segment : newest;
+        newest = segment.startsLog() && newer ? segment : newest;
       }
     }
     if (newest == null) {
@@ -271,19 +272,20 @@ final class LogOpener {
 
   // Records.
 
-  private LogTail scan(List<Segment> segments, @Nullable CleanMark mark) throws IOException {
+  private LogTail scan(List<Segment> segments, @Nullable CleanShutdownMarker marker)
+      throws IOException {
     int first = segments.size() - 1;
     while (first > 0 && segments.get(first).previous().index() > anchorIndex) {
       first--;
     }
     Segment begin = segments.get(first);
-    noteAnchor(begin.previous(), new LogReader.Position(begin, LogTail.startOf(begin)));
+    recordIfAnchor(begin.previous(), new LogReader.Position(begin, LogTail.startOf(begin)));
     for (int i = first; ; i++) {
       Segment segment = segments.get(i);
       try (FileStore.File file = store.open(segment.name())) {
         SegmentScanner scanner = scan(segment, file);
         if (i == segments.size() - 1) {
-          repairTail(segment, file, scanner, mark);
+          repairTail(segment, file, scanner, marker);
           return scanner.tail();
         }
         checkEnd(segment, scanner, segments.get(i + 1));
@@ -292,20 +294,20 @@ final class LogOpener {
   }
 
   private SegmentScanner scan(Segment segment, FileStore.File file) {
-    SegmentScanner scanner = new SegmentScanner(segment, file, replacedTails);
+    SegmentScanner scanner = new SegmentScanner(segment, file, truncatedSuffixes);
     LogTail before = scanner.tail();
     for (List<Entry> group = scanner.nextGroup(anchorIndex);
         group != null;
         group = scanner.nextGroup(anchorIndex)) {
       if (!group.isEmpty()) {
-        noteAnchor(EntryId.of(group.get(0)), new LogReader.Position(segment, before));
+        recordIfAnchor(EntryId.of(group.get(0)), new LogReader.Position(segment, before));
       }
       before = scanner.tail();
     }
     return scanner;
   }
 
-  private void noteAnchor(EntryId id, LogReader.Position position) {
+  private void recordIfAnchor(EntryId id, LogReader.Position position) {
     if (id.index() == anchorIndex) {
       anchor = id;
       anchorPosition = position;
@@ -317,9 +319,9 @@ final class LogOpener {
    */
   private static void checkEnd(Segment segment, SegmentScanner scanner, Segment next) {
     LogTail tail = scanner.tail();
-    SegmentScanner.Damage damage = scanner.damage();
-    if (damage != null) {
-      throw corrupt(segment, tail, damage.offset(), damage.what());
+    SegmentScanner.Corruption corruption = scanner.damage();
+    if (corruption != null) {
+      throw corrupt(segment, tail, corruption.offset(), corruption.what());
     }
     LogTail recorded = next.before();
     if (tail.position() != recorded.position()
@@ -337,19 +339,22 @@ final class LogOpener {
    * this one had been synced (S5).
    */
   private void repairTail(
-      Segment segment, FileStore.File file, SegmentScanner scanner, @Nullable CleanMark mark)
+      Segment segment,
+      FileStore.File file,
+      SegmentScanner scanner,
+      @Nullable CleanShutdownMarker marker)
       throws IOException {
     LogTail tail = scanner.tail();
-    SegmentScanner.Damage damage = scanner.damage();
-    String what = damage == null ? "unexpected trailing bytes" : damage.what();
-    long offset = damage == null ? tail.position() : damage.offset();
-    if (mark != null) {
-      if (!mark.equals(CleanMark.of(segment, tail))) {
+    SegmentScanner.Corruption corruption = scanner.damage();
+    String what = corruption == null ? "unexpected trailing bytes" : corruption.what();
+    long offset = corruption == null ? tail.position() : corruption.offset();
+    if (marker != null) {
+      if (!marker.equals(CleanShutdownMarker.of(segment, tail))) {
         throw corrupt(
             segment,
             tail,
             offset,
-            "the log was closed at index " + mark.lastIndex() + ", offset " + mark.position());
+            "the log was closed at index " + marker.lastIndex() + ", offset " + marker.position());
       }
       return;
     }

@@ -19,7 +19,7 @@ public final class LogReader implements AutoCloseable {
   private final long fromIndex;
 
   /** Null until the first read has scanned the log for replaced entries. */
-  private @Nullable ReplacedTails replacedTails;
+  private @Nullable TruncatedSuffixes truncatedSuffixes;
 
   private int segmentNumber;
 
@@ -54,25 +54,25 @@ public final class LogReader implements AutoCloseable {
    * Creates a reader for an index whose position is already known.
    *
    * @param position at or before the group that contains {@code fromIndex}
-   * @param replacedTails the entries replaced by the groups after that position
+   * @param truncatedSuffixes the entries replaced by the groups after that position
    */
   LogReader(
       FileStore store,
       List<Segment> segments,
       long fromIndex,
       Position position,
-      ReplacedTails replacedTails) {
+      TruncatedSuffixes truncatedSuffixes) {
     this.store = store;
     this.segments = List.copyOf(segments);
     this.fromIndex = fromIndex;
     this.position = position;
-    this.replacedTails = replacedTails;
+    this.truncatedSuffixes = truncatedSuffixes;
     segmentNumber = this.segments.indexOf(position.segment());
     Check.that(segmentNumber >= 0, "the position is in no segment");
   }
 
-  private ReplacedTails findReplacedTails(List<Segment> from) {
-    ReplacedTails found = new ReplacedTails();
+  private TruncatedSuffixes findTruncatedSuffixes(List<Segment> from) {
+    TruncatedSuffixes found = new TruncatedSuffixes();
     for (Segment segment : from) {
       try (FileStore.File each = store.open(segment.name())) {
         SegmentScanner scan = new SegmentScanner(segment, each, found);
@@ -93,8 +93,8 @@ public final class LogReader implements AutoCloseable {
    * @return an empty list at the end of the log
    */
   public List<Entry> next(long maxBytes) {
-    if (replacedTails == null) {
-      replacedTails = findReplacedTails(segments.subList(segmentNumber, segments.size()));
+    if (truncatedSuffixes == null) {
+      truncatedSuffixes = findTruncatedSuffixes(segments.subList(segmentNumber, segments.size()));
     }
     List<Entry> entries = new ArrayList<>();
     long bytes = 0;
@@ -106,7 +106,7 @@ public final class LogReader implements AutoCloseable {
       }
       long number = scanner().tail().groupNumber();
       for (Entry entry : group) {
-        if (replacedTails.isLive(number, entry.index())) {
+        if (truncatedSuffixes.isLive(number, entry.index())) {
           bytes += entry.sizeBytes();
           entries.add(entry);
         }
@@ -138,19 +138,19 @@ public final class LogReader implements AutoCloseable {
       }
       LogTail from = position == null ? LogTail.startOf(segment) : position.before();
       position = null;
-      scanner = new SegmentScanner(segment, file, from, new ReplacedTails());
+      scanner = new SegmentScanner(segment, file, from, new TruncatedSuffixes());
     }
     return scanner;
   }
 
   private void nextSegment() {
-    SegmentScanner.Damage damage = scanner().damage();
-    if (damage != null) {
+    SegmentScanner.Corruption corruption = scanner().damage();
+    if (corruption != null) {
       throw LogException.corrupt(
           segments.get(segmentNumber).name(),
-          damage.offset(),
+          corruption.offset(),
           scanner().tail().last().index() + 1,
-          damage.what());
+          corruption.what());
     }
     close();
     segmentNumber++;

@@ -65,18 +65,23 @@ public final class LogWriter {
    * snapshot.
    *
    * @param index the first index that this member needs; see {@link SegmentLog#truncateBefore}
-   * @param heldIndex the first index that other members may need
-   * @param minHeldBytes how much of the newest log to retain regardless of {@code heldIndex}
-   * @param maxHeldBytes the log size above which entries are no longer retained for other members
+   * @param retainIndex the first index that other members may need
+   * @param minRetainedBytes how much of the newest log to retain regardless of {@code retainIndex}
+   * @param maxRetainedBytes the log size above which entries are no longer retained for other
+   *     members
    * @param done runs on the Raft event loop with the index before the oldest remaining entry
    */
   public void truncateBefore(
-      long index, long heldIndex, long minHeldBytes, long maxHeldBytes, LongConsumer done) {
+      long index,
+      long retainIndex,
+      long minRetainedBytes,
+      long maxRetainedBytes,
+      LongConsumer done) {
     logLoop.execute(
         () -> {
-          long heldBytes = diskFull.getAsBoolean() ? 0 : maxHeldBytes;
-          long wantedIndex = Math.min(heldIndex, log.held(0, minHeldBytes));
-          log.truncateBefore(Math.min(index, log.held(wantedIndex, heldBytes)));
+          long retainedBytes = diskFull.getAsBoolean() ? 0 : maxRetainedBytes;
+          long wantedIndex = Math.min(retainIndex, log.firstRetainedIndex(0, minRetainedBytes));
+          log.truncateBefore(Math.min(index, log.firstRetainedIndex(wantedIndex, retainedBytes)));
           long previous = log.previous().index();
           raftLoop.execute(() -> done.accept(previous));
         });

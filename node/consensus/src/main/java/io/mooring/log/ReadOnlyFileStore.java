@@ -23,7 +23,7 @@ public final class ReadOnlyFileStore implements FileStore {
   private final Set<String> deleted = ConcurrentHashMap.newKeySet();
 
   /** For each file name, the offset from which the file reads as zeros. */
-  private final Map<String, Long> cuts = new ConcurrentHashMap<>();
+  private final Map<String, Long> zeroedFrom = new ConcurrentHashMap<>();
 
   /** Creates a view of an existing directory. */
   public ReadOnlyFileStore(Path directory) {
@@ -43,17 +43,17 @@ public final class ReadOnlyFileStore implements FileStore {
 
   @Override
   public File create(String name) throws IOException {
-    throw refusal(name);
+    throw readOnlyError(name);
   }
 
   @Override
   public void rename(String from, String to) throws IOException {
-    throw refusal(from);
+    throw readOnlyError(from);
   }
 
   @Override
   public void replace(String from, String to) throws IOException {
-    throw refusal(from);
+    throw readOnlyError(from);
   }
 
   @Override
@@ -75,7 +75,7 @@ public final class ReadOnlyFileStore implements FileStore {
     return directory.toString();
   }
 
-  private IOException refusal(String name) {
+  private IOException readOnlyError(String name) {
     return new IOException(
         directory.resolve(name) + " cannot be modified: the Raft log is open read-only");
   }
@@ -98,7 +98,7 @@ public final class ReadOnlyFileStore implements FileStore {
     public int read(ByteBuffer to, long position) throws IOException {
       int start = to.position();
       int read = channel.read(to, position);
-      long cut = cuts.getOrDefault(name, Long.MAX_VALUE);
+      long cut = zeroedFrom.getOrDefault(name, Long.MAX_VALUE);
       for (long i = Math.max(0, cut - position); i < read; i++) {
         to.put(start + (int) i, (byte) 0);
       }
@@ -110,10 +110,10 @@ public final class ReadOnlyFileStore implements FileStore {
       int bytes = from.remaining();
       while (from.hasRemaining()) {
         if (from.get() != 0) {
-          throw refusal(name);
+          throw readOnlyError(name);
         }
       }
-      cuts.merge(name, position, Math::min);
+      zeroedFrom.merge(name, position, Math::min);
       return bytes;
     }
 

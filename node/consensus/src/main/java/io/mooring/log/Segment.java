@@ -79,7 +79,7 @@ record Segment(
   /**
    * Whether the log begins here, which makes all segments with a lower sequence number obsolete.
    */
-  boolean begins() {
+  boolean startsLog() {
     return previousId == 0;
   }
 

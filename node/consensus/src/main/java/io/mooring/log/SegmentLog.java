@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * A member's durable Raft log. Entries are appended to segment files in groups, with one write and
  * one fsync per group. After a failure, the log rejects all further writes (S2, S3).
  *
- * <p>Once opened, it is confined to the log thread. {@link Segment} and {@link Records} describe
- * the file format.
+ * <p>Once opened, it is confined to the log thread. {@link Segment} and {@link RecordFormat}
+ * describe the file format.
  */
 public final class SegmentLog {
 
@@ -32,18 +32,18 @@ public final class SegmentLog {
   public static final String OWNER_FILE = "LOG-OWNER";
 
   /** Initial write buffer size, which is enough for a nearly idle member, such as one in a test. */
-  private static final int START_BUFFER_BYTES = 32 << 10;
+  private static final int INITIAL_BUFFER_BYTES = 32 << 10;
 
   /** Minimum size of a grown buffer, which avoids repeated reallocation as groups get larger. */
-  private static final int BUSY_BUFFER_BYTES = 1 << 20;
+  private static final int GROWN_BUFFER_BYTES = 1 << 20;
 
   private final FileStore store;
   private final LogConfig config;
   private final Loop background;
   private final LogMeter meter = new LogMeter();
-  private final SegmentPreparer preparer;
-  private final LogHistory history;
-  private final Records records = new Records();
+  private final SegmentPreallocator preallocator;
+  private final CommittedEntryReader committedReader;
+  private final RecordFormat records = new RecordFormat();
 
   /** Oldest first. The last one is the active segment. */
   private final List<Segment> segments;
@@ -58,25 +58,25 @@ public final class SegmentLog {
    */
   private long fileBytes;
 
-  private ByteBuffer buffer = ByteBuffer.allocateDirect(START_BUFFER_BYTES);
+  private ByteBuffer buffer = ByteBuffer.allocateDirect(INITIAL_BUFFER_BYTES);
   private boolean failed;
 
   /** Whether the clean-shutdown marker exists. It is deleted before the first write. */
-  private boolean marked;
+  private boolean hasCleanShutdownMarker;
 
   private SegmentLog(FileStore store, LogConfig config, Loop background, LogOpener.Opened opened) {
     this.store = store;
     this.config = config;
     this.background = background;
-    this.history = new LogHistory(store);
-    this.preparer = new SegmentPreparer(store, background, config.segmentBytes(), meter);
+    this.committedReader = new CommittedEntryReader(store);
+    this.preallocator = new SegmentPreallocator(store, background, config.segmentBytes(), meter);
     this.opened = opened;
     this.segments = new ArrayList<>(opened.segments());
     this.file = opened.file();
     this.tail = opened.tail();
-    this.marked = opened.closedCleanly();
+    this.hasCleanShutdownMarker = opened.closedCleanly();
     this.fileBytes = sizeOf(file, current().name());
-    preparer.begin(current().sequence() + 1);
+    preallocator.preallocate(current().sequence() + 1);
   }
 
   /** Whether the directory contains a log. */
@@ -86,7 +86,7 @@ public final class SegmentLog {
 
   /** Whether a file belongs to a log. The directory may also contain unrelated files. */
   public static boolean isFile(String name) {
-    return Segment.isName(name) || name.equals(CleanMark.NAME);
+    return Segment.isName(name) || name.equals(CleanShutdownMarker.NAME);
   }
 
   /** Whether a file is one of the temporary files that a log writes and then renames. */
@@ -133,8 +133,8 @@ public final class SegmentLog {
    * @return {@link EntryId#ZERO} if the log was never restarted, or that segment has since been
    *     deleted
    */
-  public static EntryId beginning(FileStore store, LogConfig config) throws IOException {
-    return new LogOpener(store, config, 0).beginning();
+  public static EntryId lastRestartPoint(FileStore store, LogConfig config) throws IOException {
+    return new LogOpener(store, config, 0).lastRestartPoint();
   }
 
   /** The latest durable term and vote. */
@@ -182,7 +182,7 @@ public final class SegmentLog {
       }
     }
     EntryId before = anchorSegment.previous();
-    return opened.replacedTails().isLive(anchorSegment.before().groupNumber(), before.index())
+    return opened.truncatedSuffixes().isLive(anchorSegment.before().groupNumber(), before.index())
         ? before
         : anchor;
   }
@@ -195,7 +195,7 @@ public final class SegmentLog {
     LogReader.Position position = opened.anchorPosition();
     return anchor == null || position == null || fromIndex <= anchor.index()
         ? new LogReader(store, segments, fromIndex)
-        : new LogReader(store, segments, fromIndex, position, opened.replacedTails());
+        : new LogReader(store, segments, fromIndex, position, opened.truncatedSuffixes());
   }
 
   /**
@@ -211,7 +211,9 @@ public final class SegmentLog {
     List<Segment> now = List.copyOf(segments);
     long lastGroup = tail.groupNumber();
     background.execute(
-        () -> done.accept(history.read(now, previousIndex, committedIndex, lastGroup, maxBytes)));
+        () ->
+            done.accept(
+                committedReader.read(now, previousIndex, committedIndex, lastGroup, maxBytes)));
   }
 
   /** Writes and syncs a group, which is durable when this method returns. */
@@ -219,9 +221,9 @@ public final class SegmentLog {
     Check.that(!failed, "append after a failure (S2)");
     failed = true;
     try {
-      if (marked) {
-        CleanMark.remove(store);
-        marked = false;
+      if (hasCleanShutdownMarker) {
+        CleanShutdownMarker.remove(store);
+        hasCleanShutdownMarker = false;
       }
       long bytes = groupBytes(append);
       boolean hasEntries = tail.last().index() >= current().firstIndex();
@@ -252,7 +254,7 @@ public final class SegmentLog {
    * @return {@code index}, or a higher index if the log from {@code index} onward would exceed
    *     {@code maxBytes}
    */
-  long held(long index, long maxBytes) {
+  long firstRetainedIndex(long index, long maxBytes) {
     long segmentsHeld = Math.max(1, maxBytes / config.segmentBytes());
     int first = (int) Math.max(0, segments.size() - segmentsHeld);
     return Math.max(index, segments.get(first).firstIndex());
@@ -265,7 +267,7 @@ public final class SegmentLog {
   public void truncateBefore(long index) {
     Check.that(index <= tail.last().index() + 1, "truncation beyond the log (R25)", index);
     while (segments.size() > 1 && segments.get(1).firstIndex() <= index) {
-      preparer.delete(segments.remove(0).name());
+      preallocator.delete(segments.remove(0).name());
     }
   }
 
@@ -283,15 +285,15 @@ public final class SegmentLog {
     Check.that(hardState.term() >= tail.hardState().term(), "term fell (R2)", hardState.term());
     Check.that(installed.term() <= hardState.term(), "entry above the term (R6)", installed.term());
     failed = true;
-    background.execute(history::close);
+    background.execute(committedReader::close);
     List<Segment> old = List.copyOf(segments);
     Segment first = current().restart(config.segmentIds().getAsLong(), tail, installed, hardState);
     try {
-      if (marked) {
-        CleanMark.remove(store);
-        marked = false;
+      if (hasCleanShutdownMarker) {
+        CleanShutdownMarker.remove(store);
+        hasCleanShutdownMarker = false;
       }
-      begin(first, true);
+      activate(first, true);
       segments.subList(0, old.size()).clear();
       deleteAll(old, first);
     } catch (IOException e) {
@@ -308,7 +310,7 @@ public final class SegmentLog {
     boolean deleted = false;
     for (Segment segment : old) {
       if (segment.firstIndex() < beginning.firstIndex()) {
-        preparer.delete(segment.name());
+        preallocator.delete(segment.name());
       } else if (segment.firstIndex() > beginning.firstIndex()) {
         store.delete(segment.name());
         deleted = true;
@@ -325,12 +327,12 @@ public final class SegmentLog {
    * @param clean whether to write the clean-shutdown marker, which is never written after a failure
    */
   public void close(boolean clean) {
-    preparer.close();
-    background.execute(history::close);
+    preallocator.close();
+    background.execute(committedReader::close);
     try {
       file.close();
-      if (clean && !failed && !marked) {
-        CleanMark.of(current(), tail).write(store);
+      if (clean && !failed && !hasCleanShutdownMarker) {
+        CleanShutdownMarker.of(current(), tail).write(store);
       }
     } catch (IOException e) {
       throw LogException.io(current().name(), "closing", e);
@@ -353,10 +355,10 @@ public final class SegmentLog {
   }
 
   private static long groupBytes(Append append) {
-    long bytes = Records.GROUP_BYTES;
+    long bytes = RecordFormat.GROUP_BYTES;
     for (Entry entry : append.entries()) {
-      Check.that(entry.data().length <= Records.MAX_PAYLOAD_BYTES, "entry too long (S4)");
-      bytes += Records.recordBytes(entry.data().length);
+      Check.that(entry.data().length <= RecordFormat.MAX_PAYLOAD_BYTES, "entry too long (S4)");
+      bytes += RecordFormat.recordBytes(entry.data().length);
     }
     return bytes;
   }
@@ -365,24 +367,24 @@ public final class SegmentLog {
   @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   private LogTail encode(Append append, long bytes) {
     if (buffer.capacity() < bytes) {
-      buffer = ByteBuffer.allocateDirect(Math.toIntExact(Math.max(bytes, BUSY_BUFFER_BYTES)));
+      buffer = ByteBuffer.allocateDirect(Math.toIntExact(Math.max(bytes, GROWN_BUFFER_BYTES)));
     }
     buffer.clear();
     HardState hardState = append.hardState() == null ? tail.hardState() : append.hardState();
     Check.that(hardState.term() >= tail.hardState().term(), "term fell (R2)", hardState.term());
     long number = tail.groupNumber() + 1;
-    byte[] group = new byte[Records.GROUP_PAYLOAD_BYTES];
+    byte[] group = new byte[RecordFormat.GROUP_PAYLOAD_BYTES];
     ByteBuffer.wrap(group)
         .putLong(bytes)
         .putLong(tail.position())
         .putLong(hardState.vote())
         .putLong(append.commitIndex());
-    Records.Encoder encoder = records.encoder(buffer, current().id(), tail.chain());
-    encoder.add(Records.TYPE_GROUP, number, hardState.term(), group);
+    RecordFormat.Encoder encoder = records.encoder(buffer, current().id(), tail.chain());
+    encoder.add(RecordFormat.TYPE_GROUP, number, hardState.term(), group);
     EntryId last = tail.last();
     for (Entry entry : append.entries()) {
       if (entry == append.entries().get(0) && entry.index() <= last.index()) {
-        // A new leader is replacing uncommitted entries; see ReplacedTails.
+        // A new leader is replacing uncommitted entries; see TruncatedSuffixes.
         Check.that(
             entry.index() > tail.commitIndex(), "replaces a committed entry (R9)", entry.index());
       } else {
@@ -390,7 +392,7 @@ public final class SegmentLog {
         Check.that(entry.term() >= last.term(), "term fell along the log (R6)", entry.term());
       }
       Check.that(entry.term() <= hardState.term(), "entry above the term (R6)", entry.term());
-      encoder.add(Records.type(entry.kind()), entry.index(), entry.term(), entry.data());
+      encoder.add(RecordFormat.type(entry.kind()), entry.index(), entry.term(), entry.data());
       last = EntryId.of(entry);
     }
     Check.that(buffer.position() == bytes, "group length (S4)", buffer.position(), bytes);
@@ -400,15 +402,15 @@ public final class SegmentLog {
   }
 
   private void switchSegment() throws IOException {
-    begin(current().next(config.segmentIds().getAsLong(), tail), false);
+    activate(current().next(config.segmentIds().getAsLong(), tail), false);
   }
 
   /**
    * Makes a segment the active one. Its header and file name are durable before its first record is
    * written (S7).
    */
-  private void begin(Segment segment, boolean replaces) throws IOException {
-    SegmentPreparer.Prepared prepared = preparer.take();
+  private void activate(Segment segment, boolean replaces) throws IOException {
+    SegmentPreallocator.Preallocated prepared = preallocator.take();
     // On a slow disk the preallocated file may not be ready. An empty file works too, but is
     // slower.
     String temporary =
@@ -425,6 +427,6 @@ public final class SegmentLog {
     file = next;
     fileBytes = prepared == null ? config.segmentBytes() : next.size();
     tail = LogTail.startOf(segment);
-    preparer.begin(segment.sequence() + 1);
+    preallocator.preallocate(segment.sequence() + 1);
   }
 }

@@ -12,37 +12,38 @@ import org.jspecify.annotations.Nullable;
 /** Reads the groups of one segment in order, verifying every record (S4, S16). */
 final class SegmentScanner {
 
-  private final Records records = new Records();
+  private final RecordFormat records = new RecordFormat();
   private final FileWindow window;
   private final Segment segment;
   private LogTail tail;
-  private @Nullable Damage damage;
-  private final ReplacedTails replacedTails;
+  private @Nullable Corruption corruption;
+  private final TruncatedSuffixes truncatedSuffixes;
 
   /** Returned by {@link #findLaterGroup} if there is no later group. */
   static final long NOT_FOUND = -1;
 
-  /** Returned by {@link #record} for a corrupt record. */
-  private static final int DAMAGED = -1;
+  /** Returned by {@link #loadRecord} for a corrupt record. */
+  private static final int CORRUPT = -1;
 
   /** The offset and description of the corruption that stopped a scan. */
-  record Damage(long offset, String what) {}
+  record Corruption(long offset, String what) {}
 
   /**
    * Creates a scanner at the start of a segment.
    *
-   * @param replacedTails collects the groups that replace earlier entries
+   * @param truncatedSuffixes collects the groups that replace earlier entries
    */
-  SegmentScanner(Segment segment, FileStore.File file, ReplacedTails replacedTails) {
-    this(segment, file, LogTail.startOf(segment), replacedTails);
+  SegmentScanner(Segment segment, FileStore.File file, TruncatedSuffixes truncatedSuffixes) {
+    this(segment, file, LogTail.startOf(segment), truncatedSuffixes);
   }
 
   /** Creates a scanner at a position between two groups. */
-  SegmentScanner(Segment segment, FileStore.File file, LogTail from, ReplacedTails replacedTails) {
+  SegmentScanner(
+      Segment segment, FileStore.File file, LogTail from, TruncatedSuffixes truncatedSuffixes) {
     this.segment = segment;
     this.window = new FileWindow(segment.name(), file);
     this.tail = from;
-    this.replacedTails = replacedTails;
+    this.truncatedSuffixes = truncatedSuffixes;
   }
 
   /** The state of the log after the last valid group. */
@@ -53,8 +54,8 @@ final class SegmentScanner {
   /**
    * The corruption that stopped the scan, or null if it stopped at zeros or at the end of the file.
    */
-  @Nullable Damage damage() {
-    return damage;
+  @Nullable Corruption damage() {
+    return corruption;
   }
 
   /**
@@ -68,15 +69,16 @@ final class SegmentScanner {
     if (isZero(start)) {
       return null;
     }
-    int at = record(start, tail.chain());
-    if (at == DAMAGED) {
+    int at = loadRecord(start, tail.chain());
+    if (at == CORRUPT) {
       return null;
     }
     ByteBuffer in = window.buffer();
-    if (in.get(at + 4) != Records.TYPE_GROUP || in.getInt(at) != Records.GROUP_PAYLOAD_BYTES) {
-      return damaged(start, "a record outside a group");
+    if (in.get(at + 4) != RecordFormat.TYPE_GROUP
+        || in.getInt(at) != RecordFormat.GROUP_PAYLOAD_BYTES) {
+      return corrupt(start, "a record outside a group");
     }
-    int payload = at + Records.HEADER_BYTES;
+    int payload = at + RecordFormat.HEADER_BYTES;
     long end = start + in.getLong(payload);
     long previousEnd = in.getLong(payload + 8);
     HardState hardState = new HardState(in.getLong(at + 16), in.getLong(payload + 16));
@@ -85,39 +87,39 @@ final class SegmentScanner {
     if (number != tail.groupNumber() + 1
         || previousEnd != start
         || hardState.term() < tail.hardState().term()) {
-      return damaged(start, "the group does not follow the one before");
+      return corrupt(start, "the group does not follow the one before");
     }
-    if (end < start + Records.GROUP_BYTES || end > window.size()) {
-      return damaged(start, "the group is truncated");
+    if (end < start + RecordFormat.GROUP_BYTES || end > window.size()) {
+      return corrupt(start, "the group is truncated");
     }
     List<Entry> entries = new ArrayList<>();
     EntryId last = tail.last();
     long replacesFrom = 0;
-    int chain = Records.chain(in, at);
-    for (long offset = start + Records.GROUP_BYTES; offset < end; ) {
-      at = record(offset, chain);
-      if (at == DAMAGED) {
+    int chain = RecordFormat.chain(in, at);
+    for (long offset = start + RecordFormat.GROUP_BYTES; offset < end; ) {
+      at = loadRecord(offset, chain);
+      if (at == CORRUPT) {
         return null;
       }
       in = window.buffer();
-      boolean isFirst = offset == start + Records.GROUP_BYTES;
+      boolean isFirst = offset == start + RecordFormat.GROUP_BYTES;
       boolean replaces = isFirst && isReplacement(in, at, last, hardState.term());
       if (!replaces && !isEntryAfter(in, at, last, hardState.term())) {
-        return damaged(offset, "the entry does not follow index " + last.index());
+        return corrupt(offset, "the entry does not follow index " + last.index());
       }
       last = new EntryId(in.getLong(at + 8), in.getLong(at + 16));
       replacesFrom = replaces ? last.index() : replacesFrom;
       if (last.index() >= fromIndex) {
         entries.add(entry(in, at, last));
       }
-      chain = Records.chain(in, at);
-      offset += Records.recordBytes(in.getInt(at));
+      chain = RecordFormat.chain(in, at);
+      offset += RecordFormat.recordBytes(in.getInt(at));
       if (offset > end) {
-        return damaged(start, "the group ends inside a record");
+        return corrupt(start, "the group ends inside a record");
       }
     }
     if (replacesFrom > 0) {
-      replacedTails.note(number, replacesFrom);
+      truncatedSuffixes.add(number, replacesFrom);
     }
     tail = new LogTail(end, chain, number, last, hardState, commitIndex);
     return entries;
@@ -131,11 +133,11 @@ final class SegmentScanner {
    */
   long findLaterGroup() {
     int step = 8;
-    long first = Records.align(tail.position() + 1);
-    for (long offset = first; offset + Records.GROUP_BYTES <= window.size(); offset += step) {
-      int at = window.at(offset, Records.GROUP_BYTES);
+    long first = RecordFormat.align(tail.position() + 1);
+    for (long offset = first; offset + RecordFormat.GROUP_BYTES <= window.size(); offset += step) {
+      int at = window.load(offset, RecordFormat.GROUP_BYTES);
       ByteBuffer in = window.buffer();
-      if (in.get(at + 4) == Records.TYPE_GROUP
+      if (in.get(at + 4) == RecordFormat.TYPE_GROUP
           && in.getLong(at + 24) == segment.id()
           && records.isHeader(in, at, segment.id())) {
         return offset;
@@ -150,8 +152,8 @@ final class SegmentScanner {
   }
 
   private boolean isZero(long offset) {
-    int bytes = (int) Math.min(Records.HEADER_BYTES, Math.max(0, window.size() - offset));
-    int at = window.at(offset, bytes);
+    int bytes = (int) Math.min(RecordFormat.HEADER_BYTES, Math.max(0, window.size() - offset));
+    int at = window.load(offset, bytes);
     for (int i = 0; i < bytes; i++) {
       if (window.buffer().get(at + i) != 0) {
         return false;
@@ -161,20 +163,20 @@ final class SegmentScanner {
   }
 
   /**
-   * Loads and verifies a record. Returns its position in the buffer, or {@link #DAMAGED} if it is
+   * Loads and verifies a record. Returns its position in the buffer, or {@link #CORRUPT} if it is
    * invalid.
    */
-  private int record(long offset, int chain) {
-    int at = window.at(offset, Records.HEADER_BYTES);
+  private int loadRecord(long offset, int chain) {
+    int at = window.load(offset, RecordFormat.HEADER_BYTES);
     if (at == FileWindow.BEYOND_END) {
-      damaged(offset, "the file ends inside a record");
-      return DAMAGED;
+      corrupt(offset, "the file ends inside a record");
+      return CORRUPT;
     }
     if (!records.isHeader(window.buffer(), at, segment.id())) {
-      damaged(offset, "checksum mismatch in a record header");
-      return DAMAGED;
+      corrupt(offset, "checksum mismatch in a record header");
+      return CORRUPT;
     }
-    int raftGroup = Records.raftGroup(window.buffer(), at);
+    int raftGroup = RecordFormat.raftGroup(window.buffer(), at);
     if (raftGroup != 0) {
       // The header is intact, so this must not be treated as a torn tail, which startup would
       // truncate.
@@ -187,22 +189,22 @@ final class SegmentScanner {
     }
     // The header checksum covers the length, which is also checked against the file size before any
     // allocation.
-    int bytes = Records.recordBytes(window.buffer().getInt(at));
-    at = window.at(offset, bytes);
+    int bytes = RecordFormat.recordBytes(window.buffer().getInt(at));
+    at = window.load(offset, bytes);
     if (at == FileWindow.BEYOND_END) {
-      damaged(offset, "the file ends inside a record");
-      return DAMAGED;
+      corrupt(offset, "the file ends inside a record");
+      return CORRUPT;
     }
-    if (!records.follows(window.buffer(), at, chain)) {
-      damaged(offset, "checksum mismatch in a record");
-      return DAMAGED;
+    if (!records.matchesChain(window.buffer(), at, chain)) {
+      corrupt(offset, "checksum mismatch in a record");
+      return CORRUPT;
     }
     return at;
   }
 
   private static boolean isEntryAfter(ByteBuffer in, int at, EntryId last, long maxTerm) {
     long term = in.getLong(at + 16);
-    return in.get(at + 4) >= Records.TYPE_FIRST_ENTRY
+    return in.get(at + 4) >= RecordFormat.TYPE_FIRST_ENTRY
         && in.getLong(at + 8) == last.index() + 1
         && term >= last.term()
         && term <= maxTerm;
@@ -213,7 +215,7 @@ final class SegmentScanner {
    * are never replaced (R9).
    */
   private boolean isReplacement(ByteBuffer in, int at, EntryId last, long maxTerm) {
-    return in.get(at + 4) >= Records.TYPE_FIRST_ENTRY
+    return in.get(at + 4) >= RecordFormat.TYPE_FIRST_ENTRY
         && in.getLong(at + 8) <= last.index()
         && in.getLong(at + 8) > tail.commitIndex()
         && in.getLong(at + 16) <= maxTerm;
@@ -221,12 +223,12 @@ final class SegmentScanner {
 
   private static Entry entry(ByteBuffer in, int at, EntryId id) {
     byte[] data = new byte[in.getInt(at)];
-    in.get(at + Records.HEADER_BYTES, data);
-    return new Entry(id.index(), id.term(), Records.kind(in.get(at + 4)), data);
+    in.get(at + RecordFormat.HEADER_BYTES, data);
+    return new Entry(id.index(), id.term(), RecordFormat.kind(in.get(at + 4)), data);
   }
 
-  private @Nullable List<Entry> damaged(long offset, String what) {
-    damage = new Damage(offset, what);
+  private @Nullable List<Entry> corrupt(long offset, String what) {
+    corruption = new Corruption(offset, what);
     return null;
   }
 }

@@ -29,11 +29,11 @@ import java.util.Set;
  */
 public final class DirectoryGuard {
 
-  /** Returned by {@link #conflict} if there is no conflict. */
+  /** Returned by {@link #findConflict} if there is no conflict. */
   public static final long NO_CONFLICT = 0;
 
   /** Bounds what a faulty peer can send. Far more members than a cluster has in its lifetime. */
-  private static final int MAX_PAIRS = 4_096;
+  private static final int MAX_BINDINGS = 4_096;
 
   /** Receives the guard's findings on the Raft event loop. Must not block. */
   public interface Listener {
@@ -42,17 +42,17 @@ public final class DirectoryGuard {
     void changed(DirectoryIds ids);
 
     /** Called when a peer reports that this member has served with a different data directory. */
-    void dataLost(long witnessId);
+    void dataLost(long reporterId);
 
     /** Called when a majority of the voters have a different history from this member. */
-    void otherHistory(List<Long> voterIds);
+    void historyMismatch(List<Long> voterIds);
   }
 
   private final long memberId;
   private final Listener listener;
 
   /** Members that have served and whose last greeting was rejected. */
-  private final Set<Long> foreign = new HashSet<>();
+  private final Set<Long> conflictingMembers = new HashSet<>();
 
   private volatile DirectoryIds ids;
 
@@ -73,7 +73,7 @@ public final class DirectoryGuard {
   }
 
   /** Records that this member has applied an entry from a leader. */
-  public void served() {
+  public void markServed() {
     if (ids.getOwn() != 0) {
       learn(Map.of(memberId, ids.getOwn()));
     }
@@ -84,15 +84,15 @@ public final class DirectoryGuard {
    *
    * @return a member that the two bind to different directories, or {@link #NO_CONFLICT}
    */
-  public long conflict(long otherId, DirectoryIds shown) {
+  public long findConflict(long otherId, DirectoryIds peerIds) {
     DirectoryIds known = ids;
-    if (differ(known.getServedOrDefault(otherId, 0), shown.getOwn())) {
+    if (differ(known.getServedOrDefault(otherId, 0), peerIds.getOwn())) {
       return otherId;
     }
-    if (differ(known.getOwn(), shown.getServedOrDefault(memberId, 0))) {
+    if (differ(known.getOwn(), peerIds.getServedOrDefault(memberId, 0))) {
       return memberId;
     }
-    for (Map.Entry<Long, Long> pair : shown.getServedMap().entrySet()) {
+    for (Map.Entry<Long, Long> pair : peerIds.getServedMap().entrySet()) {
       if (differ(known.getServedOrDefault(pair.getKey(), 0), pair.getValue())) {
         return pair.getKey();
       }
@@ -105,31 +105,31 @@ public final class DirectoryGuard {
    * described in the class comment.
    *
    * @param voters the voters in this member's configuration
-   * @return the same as {@link #conflict}
+   * @return the same as {@link #findConflict}
    */
-  public long meet(long otherId, DirectoryIds shown, Collection<Long> voters) {
-    long disputed = conflict(otherId, shown);
-    if (disputed == NO_CONFLICT) {
-      foreign.remove(otherId);
-      learn(shown.getServedMap());
+  public long mergeOrDetectConflict(long otherId, DirectoryIds peerIds, Collection<Long> voters) {
+    long conflictingId = findConflict(otherId, peerIds);
+    if (conflictingId == NO_CONFLICT) {
+      conflictingMembers.remove(otherId);
+      learn(peerIds.getServedMap());
     } else if (!ids.containsServed(memberId)
-        && differ(ids.getOwn(), shown.getServedOrDefault(memberId, 0))) {
+        && differ(ids.getOwn(), peerIds.getServedOrDefault(memberId, 0))) {
       listener.dataLost(otherId);
-    } else if (shown.containsServed(otherId) && voters.contains(otherId)) {
-      foreign.add(otherId);
-      List<Long> foreignVoters = voters.stream().filter(foreign::contains).toList();
+    } else if (peerIds.containsServed(otherId) && voters.contains(otherId)) {
+      conflictingMembers.add(otherId);
+      List<Long> foreignVoters = voters.stream().filter(conflictingMembers::contains).toList();
       if (foreignVoters.size() > voters.size() / 2) {
-        listener.otherHistory(foreignVoters);
+        listener.historyMismatch(foreignVoters);
       }
     }
-    return disputed;
+    return conflictingId;
   }
 
   private void learn(Map<Long, Long> pairs) {
     DirectoryIds.Builder more = ids.toBuilder();
     pairs.forEach(
         (member, directory) -> {
-          if (member != 0 && directory != 0 && more.getServedCount() < MAX_PAIRS) {
+          if (member != 0 && directory != 0 && more.getServedCount() < MAX_BINDINGS) {
             more.putServed(member, directory);
           }
         });

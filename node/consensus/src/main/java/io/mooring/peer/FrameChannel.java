@@ -51,7 +51,7 @@ final class FrameChannel {
   /** Path of the upgrade request. */
   static final String PATH = "/mooring/raft";
 
-  /** Path of the upgrade request that a {@link ReverseOffer} sends. */
+  /** Path of the upgrade request that a {@link ReverseDialer} sends. */
   static final String REVERSE_PATH = PATH + "/reverse";
 
   /** Value of the {@code Upgrade} header in both the request and the response. */

@@ -9,7 +9,7 @@ import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.LagLimit;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.ProposedEntry;
-import io.mooring.raft.core.Refusal;
+import io.mooring.raft.core.Rejection;
 import io.mooring.raft.core.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -43,11 +43,11 @@ public final class MessageCodec {
                 .setAcceptsAnnouncements(appended.acceptsAnnouncements()));
       }
       case APPEND_REFUSED -> {
-        Message.AppendRefused refused = (Message.AppendRefused) message;
+        Message.AppendRejected rejected = (Message.AppendRejected) message;
         out.setAppendRefused(
             PeerMessage.AppendRefused.newBuilder()
-                .setRefusedIndex(refused.refusedIndex())
-                .setHint(position(refused.hint())));
+                .setRefusedIndex(rejected.rejectedIndex())
+                .setHint(position(rejected.hint())));
       }
       case HEARTBEAT -> {
         Message.Heartbeat heartbeat = (Message.Heartbeat) message;
@@ -68,12 +68,12 @@ public final class MessageCodec {
       case TIMEOUT_NOW -> out.setTimeoutNow(PeerMessage.TimeoutNow.getDefaultInstance());
       case PROPOSE -> out.setPropose(propose((Message.Propose) message));
       case PROPOSALS_REFUSED -> {
-        Message.ProposalsRefused refused = (Message.ProposalsRefused) message;
+        Message.ProposalsRejected rejected = (Message.ProposalsRejected) message;
         out.setProposalsRefused(
             PeerMessage.ProposalsRefused.newBuilder()
-                .setFirstNumber(refused.firstNumber())
-                .setCount(refused.count())
-                .setRefusal(refused.refusal().id()));
+                .setFirstNumber(rejected.firstNumber())
+                .setCount(rejected.count())
+                .setRefusal(rejected.rejection().id()));
       }
       case READ_INDEX -> {
         Message.ReadIndex read = (Message.ReadIndex) message;
@@ -116,7 +116,7 @@ public final class MessageCodec {
               in.getAppended().getMatchIndex(),
               in.getAppended().getAcceptsAnnouncements());
       case APPEND_REFUSED ->
-          new Message.AppendRefused(
+          new Message.AppendRejected(
               from,
               to,
               term,
@@ -154,7 +154,7 @@ public final class MessageCodec {
       }
       case TIMEOUT_NOW -> new Message.TimeoutNow(from, to, term);
       case PROPOSE -> propose(in, in.getPropose());
-      case PROPOSALS_REFUSED -> refused(in, in.getProposalsRefused());
+      case PROPOSALS_REFUSED -> rejected(in, in.getProposalsRefused());
       case READ_INDEX ->
           new Message.ReadIndex(
               from,
@@ -268,17 +268,17 @@ public final class MessageCodec {
         in.getFrom(), in.getTo(), in.getTerm(), propose.getFirstNumber(), payloads);
   }
 
-  private static Message.@Nullable ProposalsRefused refused(
-      PeerMessage in, PeerMessage.ProposalsRefused refused) {
-    for (Refusal refusal : Refusal.values()) {
-      if (refusal.id() == refused.getRefusal()) {
-        return new Message.ProposalsRefused(
+  private static Message.@Nullable ProposalsRejected rejected(
+      PeerMessage in, PeerMessage.ProposalsRefused rejected) {
+    for (Rejection rejection : Rejection.values()) {
+      if (rejection.id() == rejected.getRefusal()) {
+        return new Message.ProposalsRejected(
             in.getFrom(),
             in.getTo(),
             in.getTerm(),
-            refused.getFirstNumber(),
-            refused.getCount(),
-            refusal);
+            rejected.getFirstNumber(),
+            rejected.getCount(),
+            rejection);
       }
     }
     return null;

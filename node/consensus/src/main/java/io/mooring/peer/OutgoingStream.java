@@ -28,26 +28,26 @@ final class OutgoingStream implements FrameChannel.Listener {
     void drained();
 
     /** Called once per ping interval. */
-    void pinged();
+    void pingIntervalElapsed();
 
     /** Called when the stream closes, unless the owner closed it. */
     void broken(Throwable cause);
   }
 
   /** One of the two members rejected the other. The reason has already been logged. */
-  static final class RefusedException extends Exception {
+  static final class RejectedException extends Exception {
 
     private static final long serialVersionUID = 1;
 
-    private final PeerWelcome.Refusal refusal;
+    private final PeerWelcome.Refusal rejection;
 
-    RefusedException(PeerWelcome welcome) {
+    RejectedException(PeerWelcome welcome) {
       super("rejected: " + welcome.getText(), null, false, false);
-      this.refusal = welcome.getRefusal();
+      this.rejection = welcome.getRefusal();
     }
 
-    PeerWelcome.Refusal refusal() {
-      return refusal;
+    PeerWelcome.Refusal rejection() {
+      return rejection;
     }
   }
 
@@ -71,7 +71,7 @@ final class OutgoingStream implements FrameChannel.Listener {
 
   private @Nullable Owner owner;
   private String version = "";
-  private boolean shownPortsOpen;
+  private boolean sentPortsOpen;
   private boolean closed;
 
   /** The size of all frames written so far, which is the stream's current offset. */
@@ -85,7 +85,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   private long pingOffset;
 
   /** The directory IDs last sent on this stream. */
-  private DirectoryIds shown = DirectoryIds.getDefaultInstance();
+  private DirectoryIds sentDirectoryIds = DirectoryIds.getDefaultInstance();
 
   private OutgoingStream(PeerNetwork network, long memberId, String route, FrameChannel channel) {
     this.network = network;
@@ -112,7 +112,7 @@ final class OutgoingStream implements FrameChannel.Listener {
     stream.loop.timer(stream.config.connectTimeoutNs(), stream::welcomeTimedOut);
     channel.open(stream);
     PeerGreeting greeting = network.streamGreeting(memberId);
-    stream.shown = greeting.getDirectories();
+    stream.sentDirectoryIds = greeting.getDirectories();
     channel.write(PeerFrame.newBuilder().setGreeting(greeting).build());
     return stream.welcomed.future();
   }
@@ -134,7 +134,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   }
 
   /** Writes messages until the outbox is empty or the connection is full. */
-  void write(Outbox outbox) {
+  void write(PeerOutbox outbox) {
     while (!outbox.isEmpty() && !channel.isFull()) {
       PeerFrame frame = PeerFrame.newBuilder().setBatch(outbox.poll(config.batchBytes())).build();
       meter.sentBytes.add(frame.getSerializedSize());
@@ -172,7 +172,8 @@ final class OutgoingStream implements FrameChannel.Listener {
    * Pings immediately if the directory IDs or the client ports have changed since the last ping.
    */
   void pingIfChanged() {
-    if (!shown.equals(network.directories()) || shownPortsOpen != network.clientPortsOpen()) {
+    if (!sentDirectoryIds.equals(network.directories())
+        || sentPortsOpen != network.clientPortsOpen()) {
       writePing();
     }
   }
@@ -184,7 +185,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   }
 
   /** Closes the stream after giving in-flight messages time to arrive. */
-  void retire() {
+  void closeGracefully() {
     closed = true;
     channel.closeAfter(config.connectTimeoutNs());
     requests.failAll();
@@ -249,11 +250,11 @@ final class OutgoingStream implements FrameChannel.Listener {
         .warn(
             "member %s %s rejected this member: %s"
                 .formatted(network.name(memberId), route, welcome.getText()));
-    closed(new RefusedException(welcome));
+    closed(new RejectedException(welcome));
     if (welcome.getRefusal() == PeerWelcome.Refusal.REMOVED) {
       network.events().removed();
     } else if (welcome.getRefusal() == PeerWelcome.Refusal.OTHER_DIRECTORY) {
-      network.meet(memberId, welcome.getDirectories());
+      network.mergeDirectoryIds(memberId, welcome.getDirectories());
     }
   }
 
@@ -262,7 +263,7 @@ final class OutgoingStream implements FrameChannel.Listener {
     network
         .warnings()
         .warn("rejected member %s %s: %s".formatted(network.name(memberId), route, reason));
-    closed(new RefusedException(ReleaseCheck.TOO_OLD));
+    closed(new RejectedException(ReleaseCheck.TOO_OLD));
   }
 
   private void welcomeTimedOut() {
@@ -286,7 +287,7 @@ final class OutgoingStream implements FrameChannel.Listener {
       return;
     }
     loop.timer(config.pingIntervalNs(), this::ping);
-    current.pinged();
+    current.pingIntervalElapsed();
     writePing();
   }
 
@@ -294,11 +295,11 @@ final class OutgoingStream implements FrameChannel.Listener {
     pingNs = loop.nowNs();
     pingOffset = writtenBytes;
     PeerFrame.Builder frame = PeerFrame.newBuilder().setPing(pingNs);
-    shownPortsOpen = network.clientPortsOpen();
-    frame.setClientPortsClosed(!shownPortsOpen);
-    if (!shown.equals(network.directories())) {
-      shown = network.directories();
-      frame.setDirectories(shown);
+    sentPortsOpen = network.clientPortsOpen();
+    frame.setClientPortsClosed(!sentPortsOpen);
+    if (!sentDirectoryIds.equals(network.directories())) {
+      sentDirectoryIds = network.directories();
+      frame.setDirectories(sentDirectoryIds);
     }
     network.events().addToPing(frame);
     write(frame.build());

@@ -59,16 +59,16 @@ final class PeerCalls {
           new PeerUnavailableException(MAX_CALLS + " requests to other members are in flight"));
     }
     callCount++;
-    Promise<A> answer = loop.promise();
+    Promise<A> respond = loop.promise();
     PeerMethod.GreetingField<Q> field = method.greetingField();
     Q message = field == null ? request : field.set().apply(request, greeting);
     String metadata =
         field == null ? Base64.getEncoder().encodeToString(greeting.toByteArray()) : null;
     Call<Q, A> call =
-        new Call<>(memberId, urls, method, message, metadata, loop.nowNs() + timeoutNs, answer);
+        new Call<>(memberId, urls, method, message, metadata, loop.nowNs() + timeoutNs, respond);
     Loop.Timer timeout = loop.timer(timeoutNs, () -> timedOut(call));
     Future<A> ended =
-        answer
+        respond
             .future()
             .onComplete(
                 done -> {
@@ -80,8 +80,8 @@ final class PeerCalls {
   }
 
   private void timedOut(Call<?, ?> call) {
-    call.answer.tryFail(new PeerUnavailableException("request timed out"));
-    call.urls.forEach(client::closeIfSilent);
+    call.respond.tryFail(new PeerUnavailableException("request timed out"));
+    call.urls.forEach(client::closeIfUnresponsive);
   }
 
   /**
@@ -96,9 +96,9 @@ final class PeerCalls {
       Q message,
       @Nullable String greeting,
       long deadlineNs,
-      Promise<A> answer) {
-    boolean isOver() {
-      return answer.future().isComplete();
+      Promise<A> respond) {
+    boolean isDone() {
+      return respond.future().isComplete();
     }
   }
 
@@ -118,10 +118,10 @@ final class PeerCalls {
               if (firstUrls.getOrDefault(call.memberId, 0) == first) {
                 firstUrls.put(call.memberId, (first + 1) % call.urls.size());
               }
-              if (urlsLeft > 1 && !call.isOver()) {
+              if (urlsLeft > 1 && !call.isDone()) {
                 connect(call, urlsLeft - 1);
               } else {
-                call.answer.tryFail(cause);
+                call.respond.tryFail(cause);
               }
             });
   }
@@ -130,7 +130,7 @@ final class PeerCalls {
       Call<Q, A> call, GrpcClientRequest<Q, A> request) {
     // Round up, because 0 would mean no deadline.
     long leftMs = (call.deadlineNs - loop.nowNs()) / NANOS_PER_MILLI + 1;
-    if (call.isOver() || leftMs <= 0) {
+    if (call.isDone() || leftMs <= 0) {
       // Canceling a call that has sent nothing would leak its stream, and a connection has only
       // 100. Send an empty request instead, which the peer rejects without side effects.
       request.send(call.method.request());
@@ -140,13 +140,13 @@ final class PeerCalls {
       request.headers().set(PeerGrpc.GREETING, call.greeting);
     }
     // Cancel after a timeout, so that the peer can stop working on the request too.
-    call.answer.future().onFailure(cause -> request.cancel());
+    call.respond.future().onFailure(cause -> request.cancel());
     request
         .timeout(leftMs, TimeUnit.MILLISECONDS)
         .send(call.message)
         .compose(GrpcClientResponse::last)
-        .onSuccess(call.answer::tryComplete)
-        .onFailure(call.answer::tryFail);
+        .onSuccess(call.respond::tryComplete)
+        .onFailure(call.respond::tryFail);
   }
 
   void close() {

@@ -4,8 +4,8 @@ import io.mooring.base.Check;
 import io.mooring.net.dial.Connector;
 import io.mooring.net.dial.GrpcConnections;
 import io.mooring.net.dial.HostResolver;
-import io.mooring.net.tls.Tls;
 import io.mooring.net.tls.TlsFailures;
+import io.mooring.net.tls.TlsSupport;
 import io.mooring.net.vertx.NettyChannel;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
@@ -42,7 +42,7 @@ final class PeerClient {
     }
   }
 
-  private final Tls tls;
+  private final TlsSupport tls;
   private final PeerWarnings warnings;
   private final long connectTimeoutNs;
   private final GrpcConnections calls;
@@ -56,7 +56,7 @@ final class PeerClient {
    */
   PeerClient(
       Vertx vertx,
-      Tls tls,
+      TlsSupport tls,
       HostResolver resolver,
       PeerWarnings warnings,
       int maxMessageBytes,
@@ -78,8 +78,8 @@ final class PeerClient {
   }
 
   /** Closes the connection to a URL if it is unresponsive, so that later calls reconnect. */
-  void closeIfSilent(URI url) {
-    calls.closeIfSilent(url, connectTimeoutNs);
+  void closeIfUnresponsive(URI url) {
+    calls.closeIfUnresponsive(url, connectTimeoutNs);
   }
 
   /** See {@link Connector#resolve}. */
@@ -135,7 +135,7 @@ final class PeerClient {
 
   /** Logs these failures immediately, because they won't clear when the peer finishes starting. */
   private void reportMisconfiguration(URI url, Throwable cause) {
-    if (TlsFailures.isFault(cause)) {
+    if (TlsFailures.isTlsError(cause)) {
       warnings.warn("TLS connection to " + url + " failed: " + TlsFailures.reason(cause));
     } else if (cause instanceof NotUpgradedException) {
       warnings.warn(url + " is " + cause.getMessage());

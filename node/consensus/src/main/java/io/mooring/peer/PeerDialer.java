@@ -67,7 +67,7 @@ final class PeerDialer {
   private @Nullable SocketAddress lastAddress;
 
   /** Consecutive "connection refused" failures at the URLs from the member table. */
-  private int refusedAttempts;
+  private int connectionRefusedCount;
 
   /** How long the peer has been rejecting this process as a duplicate; -1 if it hasn't. */
   private long duplicateForNs = -1;
@@ -97,13 +97,13 @@ final class PeerDialer {
   void restart() {
     startedNs = loop.nowNs();
     nextUrl = 0;
-    refusedAttempts = 0;
+    connectionRefusedCount = 0;
     backoff.reset();
     dialLater();
   }
 
   /** Skips the delay before the next attempt, because the member is known to be running. */
-  void hurry() {
+  void skipBackoff() {
     if (state == State.WAITING) {
       dial();
     }
@@ -141,44 +141,44 @@ final class PeerDialer {
   }
 
   private void dialLater() {
-    int of = ++attempt;
+    int attemptId = ++attempt;
     state = State.WAITING;
     loop.timer(
         backoff.nextDelayNs(),
         () -> {
-          if (of == attempt) {
+          if (attemptId == attempt) {
             dial();
           }
         });
   }
 
   private void dial() {
-    int of = ++attempt;
+    int attemptId = ++attempt;
     state = State.CONNECTING;
     List<URI> candidates = candidates();
     int index = nextUrl < candidates.size() ? nextUrl : 0;
     nextUrl = index + 1;
     URI url = candidates.get(index);
-    Loop.Timer overdue = loop.timer(config.connectTimeoutNs(), () -> lookupOverdue(of, url));
+    Loop.Timer overdue = loop.timer(config.connectTimeoutNs(), () -> lookupOverdue(attemptId, url));
     client
         .resolve(url)
         .onComplete(
             resolved -> {
               overdue.cancel();
-              if (of != attempt) {
+              if (attemptId != attempt) {
                 return;
               }
               if (resolved.succeeded()) {
-                connect(of, url, lastAddressFirst(resolved.result()), 0);
+                connect(attemptId, url, lastAddressFirst(resolved.result()), 0);
               } else {
-                report(url, resolved.cause());
+                handleFailure(url, resolved.cause());
                 dialLater();
               }
             });
   }
 
-  private void lookupOverdue(int of, URI url) {
-    if (of == attempt) {
+  private void lookupOverdue(int attemptId, URI url) {
+    if (attemptId == attempt) {
       state = State.SLOW_LOOKUP;
       warn(url, "the DNS lookup of " + MemberUrl.host(url) + " is still pending");
       listener.failed();
@@ -198,70 +198,71 @@ final class PeerDialer {
     return ordered;
   }
 
-  private void connect(int of, URI url, List<SocketAddress> addresses, int index) {
+  private void connect(int attemptId, URI url, List<SocketAddress> addresses, int index) {
     state = State.CONNECTING;
     Target target = new Target(url, addresses.get(index));
     client
         .upgrade(url, target.address, FrameChannel.PATH)
         .compose(network::takeOver)
-        .compose(channel -> greet(of, url, channel))
-        .onSuccess(stream -> welcomed(of, stream, target))
+        .compose(channel -> greet(attemptId, url, channel))
+        .onSuccess(stream -> welcomed(attemptId, stream, target))
         .onFailure(
             cause -> {
-              if (of != attempt) {
+              if (attemptId != attempt) {
                 return;
               }
               if (index == 0) {
-                report(url, cause);
+                handleFailure(url, cause);
               } else {
                 listener.failed();
               }
               if (index + 1 < addresses.size()) {
-                connect(of, url, addresses, index + 1);
+                connect(attemptId, url, addresses, index + 1);
               } else {
                 dialLater();
               }
             });
   }
 
-  private Future<OutgoingStream> greet(int of, URI url, FrameChannel channel) {
-    if (of != attempt) {
+  private Future<OutgoingStream> greet(int attemptId, URI url, FrameChannel channel) {
+    if (attemptId != attempt) {
       channel.close();
       return Future.failedFuture(new PeerUnavailableException("no longer needed"));
     }
     return OutgoingStream.greet(network, memberId, "at " + url, channel);
   }
 
-  private void welcomed(int of, OutgoingStream stream, Target target) {
-    if (of != attempt) {
+  private void welcomed(int attemptId, OutgoingStream stream, Target target) {
+    if (attemptId != attempt) {
       stream.close();
       return;
     }
     state = State.RESTING;
     lastAddress = target.address;
     duplicateForNs = -1;
-    warnings.forget();
+    warnings.reset();
     listener.connected(stream, target);
   }
 
-  private void report(URI url, Throwable cause) {
+  private void handleFailure(URI url, Throwable cause) {
     listener.failed();
     String reason = ConnectFailure.reason(cause);
     LOG.debug("cannot connect to member {} at {}: {}", network.name(memberId), url, reason);
-    if (cause instanceof OutgoingStream.RefusedException refused
-        && refused.refusal() == Refusal.TWICE) {
-      refusedAsDuplicate();
+    if (cause instanceof OutgoingStream.RejectedException rejected
+        && rejected.rejection() == Refusal.TWICE) {
+      rejectedAsDuplicate();
     }
     if (!urls.contains(url)) {
       return; // an announced URL is often a stale setting, which only matters on first startup
     }
-    refusedAttempts = ConnectFailure.isRefused(cause) ? refusedAttempts + 1 : 0;
-    if (refusedAttempts >= urls.size() && !network.sessions().receivesFrom(memberId)) {
+    connectionRefusedCount =
+        ConnectFailure.isConnectionRefused(cause) ? connectionRefusedCount + 1 : 0;
+    if (connectionRefusedCount >= urls.size() && !network.sessions().receivesFrom(memberId)) {
       network.events().seemsDown(memberId);
     }
     // Members start at different times, so a brief failure isn't worth a warning.
-    boolean lasts = loop.nowNs() - startedNs >= config.linkTimeoutNs();
-    if (lasts && !(cause instanceof OutgoingStream.RefusedException)) {
+    boolean persistent = loop.nowNs() - startedNs >= config.linkTimeoutNs();
+    if (persistent && !(cause instanceof OutgoingStream.RejectedException)) {
       warn(url, reason);
     }
   }
@@ -272,13 +273,13 @@ final class PeerDialer {
    * longer rejection shows that two processes are running. A gap between rejections counts for at
    * most one link timeout, because either end may have been paused.
    */
-  private void refusedAsDuplicate() {
+  private void rejectedAsDuplicate() {
     long nowNs = loop.nowNs();
     long gapNs = Math.min(nowNs - lastDuplicateNs, config.linkTimeoutNs());
     duplicateForNs = duplicateForNs < 0 ? 0 : duplicateForNs + gapNs;
     lastDuplicateNs = nowNs;
     if (duplicateForNs >= config.streamTimeoutNs()) {
-      network.events().refusedAsCopy(memberId);
+      network.events().rejectedAsDuplicate(memberId);
     }
   }
 

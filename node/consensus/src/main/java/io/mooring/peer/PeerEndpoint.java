@@ -135,7 +135,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
       PeerMethod.GreetingField<Q> field = method.greetingField();
       PeerGreeting greeting =
           field == null
-              ? greetingIn(call.headers().get(PeerGrpc.GREETING))
+              ? parseGreeting(call.headers().get(PeerGrpc.GREETING))
               : field.get().apply(request);
       if (method.access() == Access.MUTUAL_TLS && !isAuthenticated(greeting.getFrom(), call)) {
         return Future.failedFuture("only for members, over mutual TLS");
@@ -163,7 +163,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
   }
 
   /** Treats a missing or malformed greeting as an empty one, which is then rejected. */
-  private static PeerGreeting greetingIn(@Nullable String base64) {
+  private static PeerGreeting parseGreeting(@Nullable String base64) {
     try {
       return PeerGreeting.parseFrom(Base64.getDecoder().decode(base64 == null ? "" : base64));
     } catch (InvalidProtocolBufferException | IllegalArgumentException malformed) {

@@ -36,7 +36,7 @@ public interface PeerEvents {
    * Reports that a peer keeps rejecting this process because another process is sending with the
    * same member ID. Called repeatedly for as long as that lasts.
    */
-  void refusedAsCopy(long witnessId);
+  void rejectedAsDuplicate(long reporterId);
 
   /** Returns the voters in this member's configuration. */
   List<Long> voters();
@@ -45,7 +45,7 @@ public interface PeerEvents {
   default void addToPing(PeerFrame.Builder ping) {}
 
   /** Delivers the capacity that a peer reported in a ping. */
-  default void reported(long memberId, MemberCapacity capacity) {}
+  default void capacityReported(long memberId, MemberCapacity capacity) {}
 
   /** Returns a member's name and ID for log messages. */
   default String name(long memberId) {

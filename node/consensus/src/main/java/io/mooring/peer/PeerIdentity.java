@@ -7,7 +7,7 @@ import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.base.MemberUrl;
 import io.mooring.net.dial.Connector;
-import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsSupport;
 import io.vertx.core.http.HttpClientOptions;
 import java.net.URI;
 import java.util.List;
@@ -27,7 +27,12 @@ import org.jspecify.annotations.Nullable;
  * @param tls authenticates this member to its peers and verifies their certificates
  */
 public record PeerIdentity(
-    long clusterId, long memberId, String version, long process, List<URI> peerUrls, Tls tls) {
+    long clusterId,
+    long memberId,
+    String version,
+    long process,
+    List<URI> peerUrls,
+    TlsSupport tls) {
 
   /** The oldest peer protocol version that this release supports. */
   static final int OLDEST_PROTOCOL = 1;
@@ -62,7 +67,7 @@ public record PeerIdentity(
    */
   PeerWelcome check(PeerGreeting greeting, Set<Long> removed) {
     if (greeting.getClusterId() != clusterId) {
-      return refusal(
+      return rejection(
           Refusal.WRONG_CLUSTER,
           "cluster ID mismatch: this is "
               + toHexString(clusterId)
@@ -70,18 +75,18 @@ public record PeerIdentity(
               + toHexString(greeting.getClusterId()));
     }
     if (greeting.getTo() != memberId || greeting.getFrom() == memberId) {
-      return refusal(
+      return rejection(
           Refusal.WRONG_RECIPIENT,
           "this is member " + toHexString(memberId) + ", not " + toHexString(greeting.getTo()));
     }
     if (removed.contains(greeting.getFrom())) {
-      return refusal(
+      return rejection(
           Refusal.REMOVED,
           "member " + toHexString(greeting.getFrom()) + " was removed from the cluster");
     }
     int protocol = Math.min(greeting.getNewestProtocol(), NEWEST_PROTOCOL);
     if (protocol < Math.max(greeting.getOldestProtocol(), OLDEST_PROTOCOL)) {
-      return refusal(
+      return rejection(
           Refusal.NO_COMMON_PROTOCOL,
           "member "
               + toHexString(greeting.getFrom())
@@ -107,16 +112,16 @@ public record PeerIdentity(
    *
    * @param session null for a plaintext connection
    */
-  boolean recognizes(@Nullable SSLSession session, List<URI> memberUrls) {
+  boolean isAuthenticatedFor(@Nullable SSLSession session, List<URI> memberUrls) {
     if (!memberUrls.stream().allMatch(MemberUrl::isSecure)) {
       return true;
     }
     return session != null
         && (!tls.secure(new HttpClientOptions()).isVerifyHost()
-            || memberUrls.stream().anyMatch(url -> Connector.isCertifiedFor(session, url)));
+            || memberUrls.stream().anyMatch(url -> Connector.hasCertificateFor(session, url)));
   }
 
-  static PeerWelcome refusal(Refusal refusal, String text) {
-    return PeerWelcome.newBuilder().setRefusal(refusal).setText(text).build();
+  static PeerWelcome rejection(Refusal rejection, String text) {
+    return PeerWelcome.newBuilder().setRefusal(rejection).setText(text).build();
   }
 }

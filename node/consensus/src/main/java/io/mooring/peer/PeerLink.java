@@ -17,9 +17,9 @@ import org.slf4j.LoggerFactory;
  * Sends Raft messages to one other member. Only one of the two needs to be able to connect:
  *
  * <pre>
- *   dialed stream    uses a connection opened by the {@link PeerDialer}
- *   reverse stream   uses a connection opened by the peer's {@link ReverseOffer};
- *                    the dialer keeps trying, and a dialed stream replaces this one
+ *   dialed stream   uses a connection opened by the {@link PeerDialer}
+ *   reverse stream  uses a connection opened by the peer's {@link ReverseDialer};
+ *                   the dialer keeps trying, and a dialed stream replaces this one
  * </pre>
  *
  * <p>While the link is connecting, messages wait in its outbox. If connecting fails or the stream
@@ -35,15 +35,15 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   private final PeerMeter meter;
   private final PeerClient client;
   private final PeerDialer dialer;
-  private final Outbox outbox;
+  private final PeerOutbox outbox;
 
   private @Nullable OutgoingStream stream;
 
   /** Non-null only while the link uses a dialed stream. */
-  private @Nullable ReverseOffer offer;
+  private @Nullable ReverseDialer reverseDialer;
 
   /** The {@link PeerIdentity#process} in the member's latest greeting, or 0. */
-  private long sender;
+  private long senderProcess;
 
   private boolean closed;
 
@@ -62,7 +62,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     this.network = network;
     this.memberId = memberId;
     this.meter = network.meter(memberId);
-    this.outbox = new Outbox(network.config().maxOutboxBytes());
+    this.outbox = new PeerOutbox(network.config().maxOutboxBytes());
     this.client = network.newClient(network.warnings());
     this.dialer = new PeerDialer(network, memberId, urls, client, this);
   }
@@ -123,7 +123,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
    * reverse stream is used even when it is congested, because this member cannot connect.
    */
   boolean tryRequest(ByteString payload, long timeoutNs, Promise<Optional<ByteString>> response) {
-    boolean isReverse = offer == null;
+    boolean isReverse = reverseDialer == null;
     return stream != null
         && (isReverse || !stream.isCongested())
         && stream.tryRequest(payload, timeoutNs, response);
@@ -149,14 +149,14 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
    * that process's routes (a reverse stream or an announced URL) no longer reach the member.
    */
   void greeted(long process) {
-    boolean replaced = sender != 0 && process != sender;
-    sender = process;
+    boolean replaced = senderProcess != 0 && process != senderProcess;
+    senderProcess = process;
     if (replaced && stream == null) {
       dialer.restart();
-    } else if (replaced && (offer == null || movedTo != null)) {
+    } else if (replaced && (reverseDialer == null || movedTo != null)) {
       broken(new PeerUnavailableException("replaced by another process"));
     }
-    dialer.hurry();
+    dialer.skipBackoff();
   }
 
   /**
@@ -164,18 +164,20 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
    *
    * @param process the {@link PeerIdentity#process} that opened the connection
    */
-  void reverse(FrameChannel channel, long process) {
-    if (offer != null) {
+  void openReverseStream(FrameChannel channel, long process) {
+    if (reverseDialer != null) {
       channel.close();
       return;
     }
     OutgoingStream.greet(network, memberId, "over its inbound connection", channel)
         .onSuccess(
             welcomed -> {
-              if (closed || offer != null || !network.sessions().isCurrent(memberId, process)) {
+              if (closed
+                  || reverseDialer != null
+                  || !network.sessions().isCurrent(memberId, process)) {
                 welcomed.close();
               } else {
-                sender = process;
+                senderProcess = process;
                 use(welcomed);
               }
             });
@@ -183,7 +185,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
 
   @Override
   public void connected(OutgoingStream dialed, Target target) {
-    offer = new ReverseOffer(network, memberId, client, target);
+    reverseDialer = new ReverseDialer(network, memberId, client, target);
     if (!urls().contains(target.url())) {
       movedTo = List.of(target.url());
       LOG.warn(
@@ -210,9 +212,9 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   }
 
   @Override
-  public void pinged() {
-    if (offer != null) {
-      offer.tick();
+  public void pingIntervalElapsed() {
+    if (reverseDialer != null) {
+      reverseDialer.tick();
     }
   }
 
@@ -242,7 +244,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     if (stream == null) {
       openSinceNs = network.raftLoop().nowNs();
     } else {
-      stream.retire();
+      stream.closeGracefully();
     }
     stream = welcomed;
     welcomed.start(this);
@@ -252,7 +254,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   private void dropStream() {
     OutgoingStream old = stream;
     stream = null;
-    offer = null;
+    reverseDialer = null;
     movedTo = null;
     openSinceNs = 0;
     outbox.clear();

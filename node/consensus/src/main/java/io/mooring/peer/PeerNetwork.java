@@ -87,13 +87,13 @@ public final class PeerNetwork {
 
   private final Map<Long, PeerMeter> meters = new ConcurrentHashMap<>();
 
-  private final PeerMeter strangers = new PeerMeter(() -> false);
+  private final PeerMeter unknownPeersMeter = new PeerMeter(() -> false);
 
   /** The peer URLs of members that have sent a valid greeting. Updated by both event loops. */
   private final Map<Long, List<URI>> guests = new ConcurrentHashMap<>();
 
   private volatile PeerAddresses addresses = PeerAddresses.EMPTY;
-  private volatile LongPredicate isCut = memberId -> false;
+  private volatile LongPredicate isPartitioned = memberId -> false;
   private volatile StreamHandler streamHandler =
       (on, memberId, request) -> Future.failedFuture("this member is starting");
   private volatile boolean closed;
@@ -207,12 +207,13 @@ public final class PeerNetwork {
   }
 
   /**
-   * Tells the peers that this member {@linkplain DirectoryGuard#served has served}. Thread-safe.
+   * Tells the peers that this member {@linkplain DirectoryGuard#markServed has served}.
+   * Thread-safe.
    */
-  public void served() {
+  public void markServed() {
     loop.execute(
         () -> {
-          directories.served();
+          directories.markServed();
           pingIfChanged();
         });
   }
@@ -222,8 +223,8 @@ public final class PeerNetwork {
    * closed, including any reverse stream, and they receive no calls. Call it again whenever the set
    * changes. Thread-safe.
    */
-  public void cut(LongPredicate members) {
-    isCut = members;
+  public void partitionFrom(LongPredicate members) {
+    isPartitioned = members;
     loop.execute(this::updateLinks);
   }
 
@@ -378,7 +379,7 @@ public final class PeerNetwork {
     wanted.putAll(current.urls());
     Set<Long> members = Set.copyOf(wanted.keySet());
     peerLoop.execute(() -> snapshots.retainMembers(members));
-    wanted.keySet().removeIf(isCut::test);
+    wanted.keySet().removeIf(isPartitioned::test);
     links
         .entrySet()
         .removeIf(
@@ -418,10 +419,10 @@ public final class PeerNetwork {
    *
    * @return the rejection to send to that peer, or null if there is no conflict
    */
-  @Nullable PeerWelcome meet(long memberId, DirectoryIds shown) {
-    long disputed = directories.meet(memberId, shown, events.voters());
-    if (disputed != DirectoryGuard.NO_CONFLICT) {
-      return otherDirectory(disputed);
+  @Nullable PeerWelcome mergeDirectoryIds(long memberId, DirectoryIds peerIds) {
+    long conflictingId = directories.mergeOrDetectConflict(memberId, peerIds, events.voters());
+    if (conflictingId != DirectoryGuard.NO_CONFLICT) {
+      return directoryConflict(conflictingId);
     }
     pingIfChanged();
     return null;
@@ -478,7 +479,7 @@ public final class PeerNetwork {
   }
 
   /** Creates a link to a member that sent a valid greeting, even if the member table lacks it. */
-  void greeted(PeerGreeting greeting) {
+  void addGuest(PeerGreeting greeting) {
     long memberId = greeting.getFrom();
     List<URI> urls = PeerAddresses.reachable(greeting.getPeerUrlsList());
     boolean accepted = guests.containsKey(memberId) || guests.size() < MAX_GUESTS;
@@ -509,17 +510,17 @@ public final class PeerNetwork {
     if (welcome.getRefusal() != Refusal.NONE && welcome.getRefusal() != Refusal.REMOVED) {
       return welcome;
     }
-    long disputed = directories.conflict(greeting.getFrom(), greeting.getDirectories());
-    return disputed == DirectoryGuard.NO_CONFLICT ? welcome : otherDirectory(disputed);
+    long conflictingId = directories.findConflict(greeting.getFrom(), greeting.getDirectories());
+    return conflictingId == DirectoryGuard.NO_CONFLICT ? welcome : directoryConflict(conflictingId);
   }
 
-  private PeerWelcome otherDirectory(long memberId) {
+  private PeerWelcome directoryConflict(long memberId) {
     String text =
         ("member %s previously ran with a different data directory; it has lost its data and must"
                     + " be")
                 .formatted(name(memberId))
             + " replaced";
-    return PeerIdentity.refusal(Refusal.OTHER_DIRECTORY, text).toBuilder()
+    return PeerIdentity.rejection(Refusal.OTHER_DIRECTORY, text).toBuilder()
         .setDirectories(directories.ids())
         .build();
   }
@@ -542,12 +543,12 @@ public final class PeerNetwork {
 
   /**
    * Returns the URLs for gRPC calls to a member, or null if it is not in the member table or has
-   * been {@linkplain #cut cut off}.
+   * been {@linkplain #partitionFrom cut off}.
    */
   @Nullable List<URI> callUrls(long memberId) {
     List<URI> listed = addresses.urls().get(memberId);
     PeerLink link = links.get(memberId);
-    if (link == null && isCut.test(memberId)) {
+    if (link == null && isPartitioned.test(memberId)) {
       return null;
     }
     List<URI> movedTo = link == null ? null : link.movedTo();
@@ -568,7 +569,7 @@ public final class PeerNetwork {
     boolean known = guests.containsKey(memberId) || addresses.urls().containsKey(memberId);
     return known
         ? meters.computeIfAbsent(memberId, id -> new PeerMeter(() -> connectedForNs(id) >= 0))
-        : strangers;
+        : unknownPeersMeter;
   }
 
   /** Returns a member's name and ID for log messages. */
@@ -576,12 +577,12 @@ public final class PeerNetwork {
     return events.name(memberId);
   }
 
-  PeerClient newClient(PeerWarnings ofItsLoop) {
+  PeerClient newClient(PeerWarnings loopWarnings) {
     return new PeerClient(
         loop.context().owner(),
         self.tls(),
         resolver,
-        ofItsLoop,
+        loopWarnings,
         config.maxFrameBytes(),
         config.connectTimeoutNs());
   }

@@ -120,7 +120,7 @@ final class PeerReceiver implements FrameChannel.Listener {
       return;
     }
     if (isRemoved() && removal.tick()) {
-      refuseAsRemoved();
+      rejectAsRemoved();
       return;
     }
     if (channel.takeBytesArrived()) {
@@ -185,13 +185,13 @@ final class PeerReceiver implements FrameChannel.Listener {
     greetedUrls = PeerAddresses.reachable(greeting.getPeerUrlsList());
     PeerWelcome answer = sessions.accept(greeting, this);
     if (answer.getRefusal() != Refusal.NONE) {
-      refuseMember(greeting.getFrom(), answer);
+      rejectMember(greeting.getFrom(), answer);
       return;
     }
     greeted = true;
     memberId = greeting.getFrom();
     if (answer.getProtocol() == ReleaseCheck.AMBIGUOUS_PROTOCOL) {
-      channel.write(ReleaseCheck.REFUSAL_IF_TOO_OLD);
+      channel.write(ReleaseCheck.REJECTION_IF_TOO_OLD);
     }
     respond(PeerFrame.newBuilder().setWelcome(answer.toBuilder().setAcceptsRequests(true)));
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
@@ -201,14 +201,14 @@ final class PeerReceiver implements FrameChannel.Listener {
     pinged = true;
     lastPing = frame;
     if (frame.hasDirectories() && greeted) {
-      PeerWelcome refusal = network.meet(memberId, frame.getDirectories());
-      if (refusal != null) {
-        refuseMember(memberId, refusal);
+      PeerWelcome rejection = network.mergeDirectoryIds(memberId, frame.getDirectories());
+      if (rejection != null) {
+        rejectMember(memberId, rejection);
         return;
       }
     }
     if (frame.hasCapacity() && greeted) {
-      network.events().reported(memberId, frame.getCapacity());
+      network.events().capacityReported(memberId, frame.getCapacity());
     }
     respond(PeerFrame.newBuilder().setPong(frame.getPing()));
   }
@@ -222,7 +222,7 @@ final class PeerReceiver implements FrameChannel.Listener {
       return false;
     }
     if (isRemoved()) {
-      refuseAsRemoved();
+      rejectAsRemoved();
       return false;
     }
     return true;
@@ -285,31 +285,33 @@ final class PeerReceiver implements FrameChannel.Listener {
       network
           .warnings()
           .warn("closing the stream from member " + network.name(memberId) + ": " + reason);
-      refuse(PeerIdentity.refusal(Refusal.TWICE, reason));
+      reject(PeerIdentity.rejection(Refusal.TWICE, reason));
     }
   }
 
   private void malformed(String what) {
     network.warnings().warn("rejected a peer stream: " + what);
-    refuse(PeerIdentity.refusal(Refusal.MALFORMED, what));
+    reject(PeerIdentity.rejection(Refusal.MALFORMED, what));
   }
 
   private boolean isRemoved() {
     return network.addresses().removed().contains(memberId);
   }
 
-  private void refuseAsRemoved() {
-    refuse(PeerIdentity.refusal(Refusal.REMOVED, "removed from the cluster"));
+  private void rejectAsRemoved() {
+    reject(PeerIdentity.rejection(Refusal.REMOVED, "removed from the cluster"));
   }
 
-  private void refuseMember(long senderId, PeerWelcome refusal) {
-    network.warnings().warn("rejected member " + network.name(senderId) + ": " + refusal.getText());
-    refuse(refusal);
+  private void rejectMember(long senderId, PeerWelcome rejection) {
+    network
+        .warnings()
+        .warn("rejected member " + network.name(senderId) + ": " + rejection.getText());
+    reject(rejection);
   }
 
-  private void refuse(PeerWelcome refusal) {
+  private void reject(PeerWelcome rejection) {
     end();
-    channel.write(PeerFrame.newBuilder().setWelcome(refusal).build());
+    channel.write(PeerFrame.newBuilder().setWelcome(rejection).build());
     channel.closeAfter(config.connectTimeoutNs());
   }
 

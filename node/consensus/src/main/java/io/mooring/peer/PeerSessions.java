@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If the current process's stream is closed or unresponsive, the new process is accepted
  * immediately, so a member that restarts after a power failure doesn't have to wait for its old
- * stream to time out. A process that keeps being rejected {@linkplain PeerEvents#refusedAsCopy
- * exits}. Confined to the Raft event loop unless a method says otherwise.
+ * stream to time out. A process that keeps being rejected {@linkplain
+ * PeerEvents#rejectedAsDuplicate exits}. Confined to the Raft event loop unless a method says
+ * otherwise.
  */
 final class PeerSessions {
 
@@ -41,11 +42,12 @@ final class PeerSessions {
    * A process that is sending as a member.
    *
    * @param process see {@link PeerIdentity#process}
-   * @param ownUrls whether the peer URLs in its greeting match the member table
+   * @param hasRegisteredUrls whether the peer URLs in its greeting match the member table
    * @param sinceNs the time since which it has had a responsive stream
    * @param streams never empty, newest last; there are several while it switches connections
    */
-  private record Session(long process, boolean ownUrls, long sinceNs, List<PeerReceiver> streams) {
+  private record Session(
+      long process, boolean hasRegisteredUrls, long sinceNs, List<PeerReceiver> streams) {
 
     boolean isAlive() {
       for (int i = 0; i < streams.size(); i++) {
@@ -73,14 +75,14 @@ final class PeerSessions {
   PeerWelcome accept(PeerGreeting greeting, PeerReceiver stream) {
     PeerWelcome welcome = network.check(greeting);
     if (welcome.getRefusal() == Refusal.NONE || welcome.getRefusal() == Refusal.OTHER_DIRECTORY) {
-      network.meet(greeting.getFrom(), greeting.getDirectories());
+      network.mergeDirectoryIds(greeting.getFrom(), greeting.getDirectories());
     }
     if (welcome.getRefusal() == Refusal.NONE) {
       String duplicate = open(greeting, stream);
       if (duplicate != null) {
-        return PeerIdentity.refusal(Refusal.TWICE, duplicate);
+        return PeerIdentity.rejection(Refusal.TWICE, duplicate);
       }
-      network.greeted(greeting);
+      network.addGuest(greeting);
     }
     return welcome;
   }
@@ -93,7 +95,8 @@ final class PeerSessions {
   private @Nullable String open(PeerGreeting greeting, PeerReceiver stream) {
     long memberId = greeting.getFrom();
     List<URI> memberUrls = network.addresses().urls().get(memberId);
-    boolean ownUrls = PeerAddresses.reachable(greeting.getPeerUrlsList()).equals(memberUrls);
+    boolean hasRegisteredUrls =
+        PeerAddresses.reachable(greeting.getPeerUrlsList()).equals(memberUrls);
     Session current = sessions.get(memberId);
     long process = greeting.getProcess();
     long sinceNs = network.raftLoop().nowNs();
@@ -104,7 +107,7 @@ final class PeerSessions {
               + Long.toHexString(memberId)
               + " is already connected from another process; check whether one of them is running"
               + " on a copied data directory";
-      if (current.isAlive() && (current.ownUrls || !ownUrls)) {
+      if (current.isAlive() && (current.hasRegisteredUrls || !hasRegisteredUrls)) {
         return duplicate;
       }
       current.streams.forEach(old -> old.replaced(duplicate));
@@ -113,7 +116,7 @@ final class PeerSessions {
       streams.addAll(current.streams);
     }
     streams.add(stream);
-    sessions.put(memberId, new Session(process, ownUrls, sinceNs, streams));
+    sessions.put(memberId, new Session(process, hasRegisteredUrls, sinceNs, streams));
     PeerLink link = network.link(memberId);
     if (link != null) {
       link.greeted(process);
@@ -131,7 +134,7 @@ final class PeerSessions {
     if (rest.isEmpty()) {
       sessions.remove(memberId);
     } else {
-      sessions.put(memberId, new Session(old.process, old.ownUrls, old.sinceNs, rest));
+      sessions.put(memberId, new Session(old.process, old.hasRegisteredUrls, old.sinceNs, rest));
     }
   }
 
@@ -174,7 +177,7 @@ final class PeerSessions {
     }
     boolean needsTls = memberUrls.stream().allMatch(MemberUrl::isSecure);
     PeerReceiver newest = session.newest();
-    return network.self().recognizes(newest.tlsSession(), memberUrls)
+    return network.self().isAuthenticatedFor(newest.tlsSession(), memberUrls)
         ? newest.greetedUrls().stream().filter(url -> !needsTls || MemberUrl.isSecure(url)).toList()
         : List.of();
   }

@@ -17,7 +17,7 @@ final class PeerWarnings {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerWarnings.class);
 
-  private static final long REPEAT_NS = TimeUnit.MINUTES.toNanos(5);
+  private static final long LOG_INTERVAL_NS = TimeUnit.MINUTES.toNanos(5);
 
   /** Untrusted peers control parts of the messages, so the oldest are evicted beyond this limit. */
   private static final int MAX_TEXTS = 100;
@@ -32,7 +32,8 @@ final class PeerWarnings {
   }
 
   void warn(String text) {
-    LogThrottle throttle = throttles.computeIfAbsent(text, first -> new LogThrottle(REPEAT_NS));
+    LogThrottle throttle =
+        throttles.computeIfAbsent(text, first -> new LogThrottle(LOG_INTERVAL_NS));
     if (!throttle.tryAcquire(loop.nowNs())) {
       LOG.debug("repeated: {}", text);
       return;
@@ -46,7 +47,7 @@ final class PeerWarnings {
   }
 
   /** Resets the throttling once the problem has cleared, so that a recurrence is logged. */
-  void forget() {
+  void reset() {
     throttles.clear();
   }
 }

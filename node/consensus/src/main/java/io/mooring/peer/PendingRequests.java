@@ -15,7 +15,7 @@ final class PendingRequests {
 
   private static final int MAX_REQUESTS = 4_096;
 
-  private record Request(Promise<Optional<ByteString>> answer, Loop.Timer timeout) {}
+  private record Request(Promise<Optional<ByteString>> respond, Loop.Timer timeout) {}
 
   private final Loop loop;
   private final Map<Long, Request> requests = new HashMap<>();
@@ -29,9 +29,9 @@ final class PendingRequests {
   }
 
   /** Adds a request that fails after a timeout. */
-  void add(long id, long timeoutNs, Promise<Optional<ByteString>> answer) {
+  void add(long id, long timeoutNs, Promise<Optional<ByteString>> respond) {
     requests.put(
-        id, new Request(answer, loop.timer(timeoutNs, () -> fail(id, "request timed out"))));
+        id, new Request(respond, loop.timer(timeoutNs, () -> fail(id, "request timed out"))));
   }
 
   /** Completes a request. A response that arrives after the timeout is ignored. */
@@ -43,7 +43,7 @@ final class PendingRequests {
     Request request = requests.remove(response.getId());
     if (request != null) {
       request.timeout.cancel();
-      request.answer.complete(Optional.of(response.getPayload()));
+      request.respond.complete(Optional.of(response.getPayload()));
     }
   }
 
@@ -56,7 +56,7 @@ final class PendingRequests {
     Request request = requests.remove(id);
     if (request != null) {
       request.timeout.cancel();
-      request.answer.fail(new PeerUnavailableException(reason));
+      request.respond.fail(new PeerUnavailableException(reason));
     }
   }
 }

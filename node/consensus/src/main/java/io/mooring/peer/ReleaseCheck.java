@@ -21,7 +21,7 @@ final class ReleaseCheck {
 
   /** Both members log this text. */
   static final PeerWelcome TOO_OLD =
-      PeerIdentity.refusal(
+      PeerIdentity.rejection(
           Refusal.NO_COMMON_PROTOCOL,
           "the releases are too far apart for a rolling upgrade; first upgrade all members to"
               + " Mooring "
@@ -34,7 +34,7 @@ final class ReleaseCheck {
    * reader knows. A supported release therefore reads a response that matches no request, and
    * ignores it. An older release reads the rejection, logs its text and closes the stream.
    */
-  static final PeerFrame REFUSAL_IF_TOO_OLD =
+  static final PeerFrame REJECTION_IF_TOO_OLD =
       PeerFrame.newBuilder()
           .setWelcome(TOO_OLD)
           .setUnknownFields( // serialized after the known fields

@@ -7,7 +7,7 @@ import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a connection opened by a peer's {@link ReverseOffer} may carry this member's
+ * Decides whether a connection opened by a peer's {@link ReverseDialer} may carry this member's
  * messages. Its greeting must pass the usual checks and come from that member's current sender
  * process. Its TLS handshake must authenticate the peer as strongly as a connection to the member's
  * URL would. Confined to the Raft event loop.
@@ -36,16 +36,16 @@ final class ReverseAcceptor implements FrameChannel.Listener {
     }
     PeerGreeting greeting = frame.getGreeting();
     PeerLink link = network.link(greeting.getFrom());
-    String fault = fault(greeting, link);
+    String fault = rejectionReason(greeting, link);
     if (fault != null) {
-      refuse("member " + network.name(greeting.getFrom()) + ": " + fault);
+      reject("member " + network.name(greeting.getFrom()) + ": " + fault);
     } else if (link != null) {
       decided = true;
-      link.reverse(channel, greeting.getProcess());
+      link.openReverseStream(channel, greeting.getProcess());
     }
   }
 
-  private @Nullable String fault(PeerGreeting greeting, @Nullable PeerLink link) {
+  private @Nullable String rejectionReason(PeerGreeting greeting, @Nullable PeerLink link) {
     PeerWelcome welcome = network.check(greeting);
     if (welcome.getRefusal() != Refusal.NONE) {
       return welcome.getText();
@@ -56,7 +56,7 @@ final class ReverseAcceptor implements FrameChannel.Listener {
     if (!network.sessions().isCurrent(greeting.getFrom(), greeting.getProcess())) {
       return "a different process is already connected as this member";
     }
-    return network.self().recognizes(channel.tlsSession(), link.urls())
+    return network.self().isAuthenticatedFor(channel.tlsSession(), link.urls())
         ? null
         : "it presented no certificate for a host in its peer URLs " + link.urls();
   }
@@ -64,7 +64,7 @@ final class ReverseAcceptor implements FrameChannel.Listener {
   @Override
   public void unreadable() {
     if (!decided) {
-      refuse("a process that sent no handshake");
+      reject("a process that sent no handshake");
     }
   }
 
@@ -73,7 +73,7 @@ final class ReverseAcceptor implements FrameChannel.Listener {
     decided = true;
   }
 
-  private void refuse(String whoAndWhy) {
+  private void reject(String whoAndWhy) {
     decided = true;
     network.warnings().warn("rejected a reverse connection from " + whoAndWhy);
     channel.close();

@@ -31,7 +31,7 @@ final class SnapshotReceiver {
   private final LivenessTimer liveness;
 
   /** The snapshot and its meter; null before the header. */
-  private SnapshotSink.@Nullable Arriving arriving;
+  private SnapshotSink.@Nullable Incoming incoming;
 
   private PeerMeter.@Nullable SnapshotMeter meter;
 
@@ -60,7 +60,7 @@ final class SnapshotReceiver {
     request.handler(this::received);
     request.exceptionHandler(cause -> broken(cause.toString()));
     request.errorHandler(error -> broken(error.toString()));
-    request.invalidMessageHandler(invalid -> refuse(Refusal.MALFORMED, "unreadable frame"));
+    request.invalidMessageHandler(invalid -> reject(Refusal.MALFORMED, "unreadable frame"));
     request.endHandler(end -> senderFinished());
     request.connection().pingHandler(ping -> liveness.reset());
     loop.timer(network.config().pingIntervalNs(), this::checkLiveness);
@@ -88,35 +88,35 @@ final class SnapshotReceiver {
       case HEADER -> header(frame.getHeader());
       case CHUNK -> chunk(frame.getChunk().toByteArray());
       case END -> senderFinished();
-      case BODY_NOT_SET -> refuse(Refusal.MALFORMED, "an empty frame");
+      case BODY_NOT_SET -> reject(Refusal.MALFORMED, "an empty frame");
     }
   }
 
   private void header(TransferHeader header) {
-    if (arriving != null) {
-      refuse(Refusal.MALFORMED, "a second header");
+    if (incoming != null) {
+      reject(Refusal.MALFORMED, "a second header");
       return;
     }
     PeerWelcome welcome = network.check(header.getGreeting());
     if (welcome.getRefusal() != Refusal.NONE) {
-      refuse(welcome.getRefusal(), welcome.getText());
+      reject(welcome.getRefusal(), welcome.getText());
       return;
     }
-    network.greeted(header.getGreeting());
+    network.addGuest(header.getGreeting());
     memberId = header.getGreeting().getFrom();
     Message message = network.decode(header.getSnapshot(), memberId);
     if (!(message instanceof Message.InstallSnapshot snapshot) || !isExpected(snapshot)) {
-      refuse(Refusal.MALFORMED, "the header does not describe a snapshot for this member");
+      reject(Refusal.MALFORMED, "the header does not describe a snapshot for this member");
       return;
     }
     loadedChunks = header.getFirstChunk();
-    arriving =
+    incoming =
         sink.begin(
             loop,
             new SnapshotSink.Header(
                 snapshot, header.getLeastBytes(), header.getTransferId(), loadedChunks));
-    if (arriving == null) {
-      refuse(
+    if (incoming == null) {
+      reject(
           Refusal.NONE,
           loadedChunks == 0
               ? "another snapshot is being received or installed"
@@ -145,9 +145,9 @@ final class SnapshotReceiver {
   }
 
   private void chunk(byte[] bytes) {
-    SnapshotSink.Arriving into = arriving;
+    SnapshotSink.Incoming into = incoming;
     if (into == null || complete) {
-      refuse(Refusal.MALFORMED, "a chunk before the header or after the last chunk");
+      reject(Refusal.MALFORMED, "a chunk before the header or after the last chunk");
       return;
     }
     if (meter != null) {
@@ -155,10 +155,10 @@ final class SnapshotReceiver {
     }
     into.chunk(bytes)
         .onSuccess(last -> loaded(into, last))
-        .onFailure(cause -> refuse(Refusal.NONE, String.valueOf(cause.getMessage())));
+        .onFailure(cause -> reject(Refusal.NONE, String.valueOf(cause.getMessage())));
   }
 
-  private void loaded(SnapshotSink.Arriving into, boolean last) {
+  private void loaded(SnapshotSink.Incoming into, boolean last) {
     if (ended) {
       return;
     }
@@ -173,7 +173,7 @@ final class SnapshotReceiver {
     if (last) {
       into.install()
           .onSuccess(this::installed)
-          .onFailure(cause -> refuse(Refusal.NONE, String.valueOf(cause.getMessage())));
+          .onFailure(cause -> reject(Refusal.NONE, String.valueOf(cause.getMessage())));
     }
   }
 
@@ -188,35 +188,35 @@ final class SnapshotReceiver {
   /** Called for the end frame that follows the last chunk, and when the stream ends. */
   private void senderFinished() {
     if (!complete) {
-      refuse(Refusal.MALFORMED, "the stream ended before the last chunk");
+      reject(Refusal.MALFORMED, "the stream ended before the last chunk");
     }
   }
 
   private void broken(String reason) {
     if (!ended) {
       end(false);
-      if (arriving != null) {
+      if (incoming != null) {
         LOG.warn(
             "the Raft snapshot transfer from member {} was interrupted: {}",
             network.name(memberId),
             reason);
-        arriving.suspend();
+        incoming.suspend();
       }
     }
   }
 
-  private void refuse(Refusal refusal, String text) {
+  private void reject(Refusal rejection, String text) {
     if (!ended) {
       LOG.warn("rejected the Raft snapshot from member {}: {}", network.name(memberId), text);
       abandon();
-      respond(TransferAnswer.newBuilder().setRefusal(refusal).setText(text).build());
+      respond(TransferAnswer.newBuilder().setRefusal(rejection).setText(text).build());
     }
   }
 
   private void abandon() {
     end(false);
-    if (arriving != null) {
-      arriving.abandon();
+    if (incoming != null) {
+      incoming.abandon();
     }
   }
 
@@ -227,7 +227,7 @@ final class SnapshotReceiver {
     }
   }
 
-  private void respond(TransferAnswer answer) {
-    PeerGrpc.respond(() -> request.response().end(answer));
+  private void respond(TransferAnswer response) {
+    PeerGrpc.respond(() -> request.response().end(response));
   }
 }

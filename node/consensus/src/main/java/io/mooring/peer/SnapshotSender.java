@@ -185,7 +185,7 @@ final class SnapshotSender {
     private final LivenessTimer progress =
         new LivenessTimer(config.snapshotStallTimeoutNs(), config.pingIntervalNs());
 
-    private SnapshotSource.@Nullable Opened snapshot;
+    private SnapshotSource.@Nullable Outgoing snapshot;
 
     /** Null between connections and after the transfer ends. */
     private @Nullable Connection connection;
@@ -234,7 +234,7 @@ final class SnapshotSender {
     }
 
     /** Opens the snapshot, unless it was already opened for an earlier connection. */
-    private Future<SnapshotSource.Opened> openSnapshot() {
+    private Future<SnapshotSource.Outgoing> openSnapshot() {
       if (snapshot != null) {
         return Future.succeededFuture(snapshot);
       }
@@ -253,7 +253,7 @@ final class SnapshotSender {
     }
 
     private void readNext() {
-      SnapshotSource.Opened from = snapshot;
+      SnapshotSource.Outgoing from = snapshot;
       if (reading || from == null || window.isFull()) {
         return;
       }
@@ -355,7 +355,7 @@ final class SnapshotSender {
       }
 
       private void sendHeader(
-          GrpcClientRequest<TransferFrame, TransferAnswer> to, SnapshotSource.Opened opened) {
+          GrpcClientRequest<TransferFrame, TransferAnswer> to, SnapshotSource.Outgoing opened) {
         if (isClosed()) {
           return;
         }
@@ -369,7 +369,7 @@ final class SnapshotSender {
             .onFailure(cause -> broken(cause.getMessage()))
             .onSuccess(
                 response -> {
-                  response.handler(this::answered);
+                  response.handler(this::responded);
                   response.exceptionHandler(cause -> broken(cause.getMessage()));
                   response.endHandler(end -> broken("it closed the stream"));
                 });
@@ -381,7 +381,7 @@ final class SnapshotSender {
             TransferHeader.newBuilder()
                 .setGreeting(network.streamGreeting(request.memberId))
                 .setSnapshot(MessageCodec.encode(message))
-                .setLeastBytes(opened.leastBytes())
+                .setLeastBytes(opened.minBytes())
                 .setTransferId(id)
                 .setFirstChunk(firstChunk);
         write(to, TransferFrame.newBuilder().setHeader(header));
@@ -420,7 +420,7 @@ final class SnapshotSender {
         return to.write(frame.build()).onFailure(cause -> broken(cause.getMessage()));
       }
 
-      private void answered(TransferAnswer answer) {
+      private void responded(TransferAnswer answer) {
         if (isClosed()) {
           return;
         }
@@ -431,7 +431,7 @@ final class SnapshotSender {
         } else if (answer.getInstalled()) {
           installed();
         } else {
-          request.source.refused();
+          request.source.rejected();
           fail("it responded: " + answer.getText());
         }
       }

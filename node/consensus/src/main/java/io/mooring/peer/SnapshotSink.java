@@ -14,12 +14,12 @@ public interface SnapshotSink {
    * Describes a stream of chunks.
    *
    * @param snapshot the message to pass to Raft once the snapshot is complete
-   * @param leastBytes a lower bound on the snapshot's size, or 0 if the sender doesn't know it
+   * @param minBytes a lower bound on the snapshot's size, or 0 if the sender doesn't know it
    * @param transferId the same for all streams of one snapshot
    * @param firstChunk the zero-based number of the stream's first chunk
    */
   record Header(
-      Message.InstallSnapshot snapshot, long leastBytes, long transferId, long firstChunk) {}
+      Message.InstallSnapshot snapshot, long minBytes, long transferId, long firstChunk) {}
 
   /**
    * Starts or resumes receiving a snapshot. Resuming invalidates the snapshot's previous stream.
@@ -28,10 +28,10 @@ public interface SnapshotSink {
    * @return null if another snapshot is being received or installed, or this member no longer has
    *     the one to resume
    */
-  @Nullable Arriving begin(Loop caller, Header header);
+  @Nullable Incoming begin(Loop caller, Header header);
 
   /** One stream of an incoming snapshot. */
-  interface Arriving {
+  interface Incoming {
 
     /**
      * Loads the next chunk. Call only after the previous chunk has been loaded.

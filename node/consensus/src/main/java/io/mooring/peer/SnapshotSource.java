@@ -13,19 +13,19 @@ public interface SnapshotSource {
    *
    * @param caller the event loop on which the futures complete
    */
-  Future<Opened> open(Loop caller);
+  Future<Outgoing> open(Loop caller);
 
   /** Called when a peer rejects a snapshot, possibly because it found corruption. */
-  default void refused() {}
+  default void rejected() {}
 
   /** An outgoing snapshot. It uses heap and disk space on this member until it is closed. */
-  interface Opened extends AutoCloseable {
+  interface Outgoing extends AutoCloseable {
 
     /** Returns the snapshot's log position and Raft configuration. */
     SnapshotMetadata metadata();
 
     /** Returns a lower bound on the snapshot's size. */
-    long leastBytes();
+    long minBytes();
 
     /**
      * Reads the next chunk. Call only after the previous read has completed.

@@ -57,9 +57,9 @@ class LogCrashTest {
         h.log.restart(installed, new HardState(installed.term(), 0));
       } catch (SimCrash killed) {
         h.store = h.store.kill();
-        if (SegmentLog.beginning(h.store, h.config).equals(installed)) {
+        if (SegmentLog.lastRestartPoint(h.store, h.config).equals(installed)) {
           seen++;
-          assertThat(SegmentLog.beginning(h.store.crash(), h.config))
+          assertThat(SegmentLog.lastRestartPoint(h.store.crash(), h.config))
               .as("seed %d", seed)
               .isEqualTo(installed);
         }

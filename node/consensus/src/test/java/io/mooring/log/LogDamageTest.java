@@ -46,7 +46,7 @@ class LogDamageTest {
     while (end > 0 && all[end - 1] == 0) {
       end--;
     }
-    return Records.align(end);
+    return RecordFormat.align(end);
   }
 
   private LogFixture reopened(byte[] content) {
@@ -156,14 +156,14 @@ class LogDamageTest {
   void removesTheCleanMarkBeforeTheFirstWrite() throws IOException {
     h = new LogFixture(6).create().fill(3);
     h.log.close(true);
-    assertThat(h.store.list()).contains(CleanMark.NAME);
+    assertThat(h.store.list()).contains(CleanShutdownMarker.NAME);
     h.open();
     // Opened and closed without a write, as when the engine is refused: the mark stays.
     h.log.close(true);
-    assertThat(h.store.list()).contains(CleanMark.NAME);
+    assertThat(h.store.list()).contains(CleanShutdownMarker.NAME);
     h.open().fill(1);
     SimFileStore crashed = h.store.crash();
-    assertThat(crashed.list()).doesNotContain(CleanMark.NAME);
+    assertThat(crashed.list()).doesNotContain(CleanShutdownMarker.NAME);
   }
 
   @Test
@@ -171,10 +171,10 @@ class LogDamageTest {
   void boundsADamagedLengthBeforeAllocating() {
     oneSegment(7);
     for (int length : new int[] {Integer.MAX_VALUE, Integer.MIN_VALUE, -1, 0, 100 << 20}) {
-      byte[] inLast = withLength((int) lastGroup + Records.GROUP_BYTES, length);
+      byte[] inLast = withLength((int) lastGroup + RecordFormat.GROUP_BYTES, length);
       reopened(inLast);
       LogFixture.assertSame(h.read(1), h.entries.subList(0, entriesBefore));
-      byte[] inMiddle = withLength(Segment.HEADER_BYTES + Records.GROUP_BYTES, length);
+      byte[] inMiddle = withLength(Segment.HEADER_BYTES + RecordFormat.GROUP_BYTES, length);
       assertThatThrownBy(() -> reopened(inMiddle))
           .as("length %d", length)
           .isInstanceOf(LogException.class);
@@ -314,7 +314,8 @@ class LogDamageTest {
     oneSegment(17);
     // A copy of a group record of another segment, as a client could send it in a value.
     byte[] group =
-        Arrays.copyOfRange(bytes, Segment.HEADER_BYTES, Segment.HEADER_BYTES + Records.GROUP_BYTES);
+        Arrays.copyOfRange(
+            bytes, Segment.HEADER_BYTES, Segment.HEADER_BYTES + RecordFormat.GROUP_BYTES);
     ByteBuffer.wrap(group).putLong(24, 12_345);
     CRC32C crc = new CRC32C();
     crc.update(group, 0, 32);
@@ -336,7 +337,7 @@ class LogDamageTest {
     h.store.put(name, bytes);
 
     assertThatThrownBy(() -> h.read(1))
-        .isInstanceOfSatisfying(LogException.class, e -> assertThat(e.isDamage()).isTrue())
+        .isInstanceOfSatisfying(LogException.class, e -> assertThat(e.isCorruption()).isTrue())
         .hasMessageContaining(name + " is corrupted at offset " + Segment.HEADER_BYTES);
   }
 }

@@ -104,7 +104,7 @@ class SegmentLogTest {
     h.scheduler.runReady();
     assertThat(h.segmentNames()).isEqualTo(before);
     assertThat(h.log.meter().undeletedSegments()).isGreaterThan(2);
-    h.scheduler.advance(3 * SegmentPreparer.RETRY_NS);
+    h.scheduler.advance(3 * SegmentPreallocator.RETRY_NS);
     assertThat(h.log.meter().undeletedSegments()).isZero();
     assertThat(h.log.previous().index()).isPositive();
     h.log.close(false);
@@ -120,7 +120,7 @@ class SegmentLogTest {
     int before = h.segmentNames().size();
     h.store.failSync = h.store.syncs() + 1;
     h.log.truncateBefore(250);
-    h.scheduler.advance(3 * SegmentPreparer.RETRY_NS);
+    h.scheduler.advance(3 * SegmentPreallocator.RETRY_NS);
     assertThat(h.segmentNames()).hasSize(before - 1);
     assertThat(h.log.meter().undeletedSegments()).isPositive();
   }
@@ -174,7 +174,7 @@ class SegmentLogTest {
     assertThat(h.store.list()).noneMatch(name -> name.startsWith("prepared-"));
     assertThat(h.log.meter().lacksSpace()).as("nothing has failed").isFalse();
     h.store.capacityBytes = Long.MAX_VALUE;
-    h.scheduler.advance(SegmentPreparer.RETRY_NS);
+    h.scheduler.advance(SegmentPreallocator.RETRY_NS);
     assertThat(h.store.list()).anyMatch(name -> name.startsWith("prepared-"));
   }
 
@@ -188,7 +188,7 @@ class SegmentLogTest {
     assertThat(h.store.list()).noneMatch(name -> name.startsWith("prepared-"));
     assertThat(h.log.meter().lacksSpace()).isTrue();
     h.store.capacityBytes = Long.MAX_VALUE;
-    h.scheduler.advance(SegmentPreparer.RETRY_NS);
+    h.scheduler.advance(SegmentPreallocator.RETRY_NS);
     assertThat(h.store.list()).anyMatch(name -> name.startsWith("prepared-"));
     assertThat(h.log.meter().lacksSpace()).isFalse();
   }
@@ -358,7 +358,7 @@ class SegmentLogTest {
     byte[] bytes = h.store.bytes(h.lastSegment());
     ByteBuffer.wrap(bytes).putInt(8, 9);
     h.store.put(h.lastSegment(), bytes);
-    assertThatThrownBy(h::open).matches(e -> ((LogException) e).isDamage(), "a flipped bit");
+    assertThatThrownBy(h::open).matches(e -> ((LogException) e).isCorruption(), "a flipped bit");
 
     CRC32C checksum = new CRC32C();
     checksum.update(bytes, 0, Segment.HEADER_BYTES - 4);
@@ -366,6 +366,6 @@ class SegmentLogTest {
     h.store.put(h.lastSegment(), bytes);
     assertThatThrownBy(h::open)
         .hasMessageEndingWith("written in format 9, but this release supports format 1")
-        .matches(e -> !((LogException) e).isDamage(), "no damage");
+        .matches(e -> !((LogException) e).isCorruption(), "no damage");
   }
 }

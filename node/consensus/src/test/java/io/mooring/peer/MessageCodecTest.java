@@ -13,7 +13,7 @@ import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.LagLimit;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.ProposedEntry;
-import io.mooring.raft.core.Refusal;
+import io.mooring.raft.core.Rejection;
 import io.mooring.raft.core.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -114,7 +114,7 @@ class MessageCodecTest {
         new Message.AppendEntries(from, to, term, position(), List.of(), index(), index(), true),
         append(from, to, term),
         new Message.Appended(from, to, term, index(), random.nextBoolean()),
-        new Message.AppendRefused(from, to, term, index(), position()),
+        new Message.AppendRejected(from, to, term, index(), position()),
         new Message.Heartbeat(from, to, term, index(), index(), random.nextBoolean()),
         new Message.HeartbeatReply(from, to, term, index()),
         new Message.VoteRequest(
@@ -137,13 +137,13 @@ class MessageCodecTest {
                 new ProposedEntry(Entry.Kind.COMMAND, bytes()),
                 new ProposedEntry(Entry.Kind.COMMAND, bytes(), new LagLimit(index(), index())),
                 new ProposedEntry(Entry.Kind.CONFIG, bytes()))),
-        new Message.ProposalsRefused(
+        new Message.ProposalsRejected(
             from,
             to,
             term,
             index(),
             1 + random.nextInt(9),
-            Refusal.values()[random.nextInt(Refusal.values().length)]),
+            Rejection.values()[random.nextInt(Rejection.values().length)]),
         new Message.ReadIndex(from, to, term, id(), random.nextBoolean()),
         new Message.ReadIndexReply(from, to, term, id(), index() + 1, 1));
   }

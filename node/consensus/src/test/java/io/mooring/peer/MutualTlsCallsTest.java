@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.StringValue;
 import io.mooring.api.internalpb.PeerGreeting;
-import io.mooring.net.tls.Tls;
 import io.mooring.net.tls.TlsConfig;
+import io.mooring.net.tls.TlsSupport;
 import io.mooring.peer.PeerCluster.Peer;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -77,7 +77,9 @@ class MutualTlsCallsTest {
   void selfSignedCertificatesAreNotEnough() {
     TlsConfig.SelfSigned own = new TlsConfig.SelfSigned(directory, List.of(HOST), 1);
     TlsConfig none = TlsConfig.NONE;
-    Tls tls = new Tls(new TlsConfig(null, own, null, none.trust(), none.protocols()), Instant::now);
+    TlsSupport tls =
+        new TlsSupport(
+            new TlsConfig(null, own, null, none.trust(), none.protocols()), Instant::now);
     Peer a = cluster.member(1, tls, null);
     Peer b = cluster.member(2, tls, null);
     cluster.connect(a, b);

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.base.CapturedLog;
-import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsSupport;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.raft.core.Message;
 import java.net.URI;
@@ -153,7 +153,7 @@ class OneWayPeersTest {
   @Test
   void messagesForAMemberWithTlsNeverTravelWithoutIt() {
     useQuickTimeouts();
-    Tls tls = new PeerCertificates(directory).verifying("one.test");
+    TlsSupport tls = new PeerCertificates(directory).verifying("one.test");
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
     two.network.update(new PeerAddresses(Map.of(1L, List.of(NOWHERE_WITH_TLS)), Set.of()));

@@ -4,8 +4,8 @@ import io.mooring.net.tls.CertificateAuthority;
 import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.CertifiedKey;
 import io.mooring.net.tls.PemFile;
-import io.mooring.net.tls.Tls;
 import io.mooring.net.tls.TlsConfig;
+import io.mooring.net.tls.TlsSupport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ final class PeerCertificates {
   }
 
   /** Returns the TLS of a member that has a certificate for a host, and trusts only this CA. */
-  Tls verifying(String host) {
+  TlsSupport verifying(String host) {
     try {
       Path own = Files.createTempDirectory(directory, "member");
       PemFile certificate = new PemFile("peer-cert-file", own.resolve("peer.crt"));
@@ -37,7 +37,7 @@ final class PeerCertificates {
       ca.issue("member", List.of(host), Use.PEER, Instant.now(), VALIDITY)
           .write(certificate.path(), key.path());
       Files.writeString(trusted.path(), CertifiedKey.pem(ca.key().certificate()));
-      return new Tls(
+      return new TlsSupport(
           new TlsConfig(
               new TlsConfig.KeyFiles(certificate, key),
               null,

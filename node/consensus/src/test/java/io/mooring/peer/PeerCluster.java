@@ -9,8 +9,8 @@ import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.net.dial.TestHosts;
-import io.mooring.net.tls.Tls;
 import io.mooring.net.tls.TlsConfig;
+import io.mooring.net.tls.TlsSupport;
 import io.mooring.net.vertx.VertxContext;
 import io.mooring.peer.PeerMethod.Access;
 import io.mooring.raft.core.Message;
@@ -43,7 +43,7 @@ public final class PeerCluster implements AutoCloseable {
 
   private static final long MILLISECOND = 1_000_000;
 
-  public static final Tls NO_TLS = new Tls(TlsConfig.NONE, Instant::now);
+  public static final TlsSupport NO_TLS = new TlsSupport(TlsConfig.NONE, Instant::now);
 
   /** Short timeouts, for tests that wait for them. A busy machine breaks links that have these. */
   public static final PeerConfig QUICK =
@@ -118,11 +118,11 @@ public final class PeerCluster implements AutoCloseable {
     /** False makes the listener reject reverse streams, as a proxy might. */
     volatile boolean acceptsReverseStreams = true;
 
-    private final Tls tls;
+    private final TlsSupport tls;
     private HttpServer server;
     private int port;
 
-    Peer(long clusterId, long id, Tls tls, @Nullable URI advertised) {
+    Peer(long clusterId, long id, TlsSupport tls, @Nullable URI advertised) {
       this.tls = tls;
       this.id = id;
       loop = new VertxLoop(VertxContext.newEventLoopContext(vertx));
@@ -158,7 +158,7 @@ public final class PeerCluster implements AutoCloseable {
     }
 
     @Override
-    public void otherHistory(List<Long> voterIds) {
+    public void historyMismatch(List<Long> voterIds) {
       excludedBy.addAll(voterIds);
     }
 
@@ -240,7 +240,7 @@ public final class PeerCluster implements AutoCloseable {
     }
 
     @Override
-    public void refusedAsCopy(long witnessId) {
+    public void rejectedAsDuplicate(long witnessId) {
       excludedBy.add(witnessId);
     }
   }
@@ -294,7 +294,7 @@ public final class PeerCluster implements AutoCloseable {
     return member(id, NO_TLS, advertised);
   }
 
-  Peer member(long id, Tls tls, @Nullable URI advertised) {
+  Peer member(long id, TlsSupport tls, @Nullable URI advertised) {
     return add(new Peer(CLUSTER, id, tls, advertised));
   }
 

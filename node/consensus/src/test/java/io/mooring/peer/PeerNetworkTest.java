@@ -78,7 +78,7 @@ class PeerNetworkTest {
     Peer two = cluster.member(2);
     cluster.connect(one, two);
     connected(one, two);
-    one.network.served();
+    one.network.markServed();
     await().until(() -> two.storedDirectories.containsServed(1));
     one.close();
     Peer three = cluster.member(3);
@@ -272,7 +272,8 @@ class PeerNetworkTest {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
     two.stopListening();
-    NewcomerNetwork network = new NewcomerNetwork(one.loop, PeerCluster.NO_TLS, 20 * SECOND_NS);
+    JoiningMemberNetwork network =
+        new JoiningMemberNetwork(one.loop, PeerCluster.NO_TLS, 20 * SECOND_NS);
     List<String> urls = List.of(one.url().toString(), two.url().toString());
     List<String> failed = new CopyOnWriteArrayList<>();
     Promise<List<ClusterDescription>> described = Promise.promise();

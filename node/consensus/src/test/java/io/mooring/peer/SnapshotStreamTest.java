@@ -240,16 +240,16 @@ class SnapshotStreamTest {
   }
 
   /** A snapshot without an end. */
-  private static final class Endless implements SnapshotSource, SnapshotSource.Opened {
+  private static final class Endless implements SnapshotSource, SnapshotSource.Outgoing {
     volatile boolean refused;
 
     @Override
-    public void refused() {
+    public void rejected() {
       refused = true;
     }
 
     @Override
-    public Future<Opened> open(Loop caller) {
+    public Future<Outgoing> open(Loop caller) {
       return Future.succeededFuture(this);
     }
 
@@ -259,7 +259,7 @@ class SnapshotStreamTest {
     }
 
     @Override
-    public long leastBytes() {
+    public long minBytes() {
       return 1L << 40;
     }
 
@@ -273,7 +273,7 @@ class SnapshotStreamTest {
   }
 
   /** Refuses the first snapshots; of later ones it loads a number of chunks, then hangs. */
-  private static final class StuckSink implements SnapshotSink, SnapshotSink.Arriving {
+  private static final class StuckSink implements SnapshotSink, SnapshotSink.Incoming {
     final AtomicInteger begun = new AtomicInteger();
     final AtomicInteger chunks = new AtomicInteger();
     final AtomicInteger abandoned = new AtomicInteger();
@@ -285,7 +285,7 @@ class SnapshotStreamTest {
     }
 
     @Override
-    public @Nullable Arriving begin(Loop caller, Header header) {
+    public @Nullable Incoming begin(Loop caller, Header header) {
       return begun.incrementAndGet() > refused ? this : null;
     }
 

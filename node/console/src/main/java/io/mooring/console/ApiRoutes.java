@@ -2,7 +2,7 @@ package io.mooring.console;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.WireError;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.registry.web.ApiCall;
 import io.mooring.registry.web.Arguments;
 import io.mooring.registry.web.Exchange;
@@ -37,14 +37,14 @@ class ApiRoutes extends JsonApi {
    *
    * @param need the minimum access that the caller needs when authentication is enabled
    */
-  void get(String path, Need need, Function<ApiCall, Future<JsonObject>> handler) {
+  void get(String path, Privilege need, Function<ApiCall, Future<JsonObject>> handler) {
     add("GET", path, call -> handler.apply(call).map(this::ok)).needs(need);
   }
 
   /**
    * Like {@link #get}, for a route that modifies state or takes its arguments in the request body.
    */
-  void post(String path, Need need, Function<ApiCall, Future<JsonObject>> handler) {
+  void post(String path, Privilege need, Function<ApiCall, Future<JsonObject>> handler) {
     add("POST", path, call -> handler.apply(call).map(this::ok)).body(MAX_BODY_BYTES).needs(need);
   }
 
@@ -71,7 +71,7 @@ class ApiRoutes extends JsonApi {
             .map(route -> route.method() + " " + route.pattern().substring(prefix.length()))
             .sorted()
             .collect(Collectors.joining(", "));
-    return refusal(
+    return errorReply(
         HttpErrors.of(Code.NOT_FOUND, "unknown route; the available routes are " + known));
   }
 

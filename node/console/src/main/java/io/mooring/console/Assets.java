@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class Assets {
 
   private static final String INDEX = "index.html";
-  private static final String OWN = "/io/mooring/console/web/";
+  private static final String CONSOLE_RESOURCES = "/io/mooring/console/web/";
   private static final String WEBJARS = "/META-INF/resources/webjars/";
 
   /**
@@ -56,21 +56,21 @@ public final class Assets {
           "svg", "image/svg+xml");
 
   /** Valid asset paths. Directory names cannot contain a dot, which prevents path traversal. */
-  private static final String NAME =
+  private static final String ASSET_PATH =
       "(?:vendor/([a-z-]{1,20})/)?((?:[a-z-]{1,30}/){0,3}[\\w-][\\w.-]{0,60}\\.(html|js|css|svg))";
 
   /**
    * The Content Security Policy. The only inline script is the import map, which is allowed by its
    * hash.
    */
-  private static final String POLICY =
+  private static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self' 'sha256-%s'; style-src 'self'; img-src 'self';"
           + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
           + " require-trusted-types-for 'script'; trusted-types lit-html";
 
   private record Asset(Buffer content, String type, String tag, String policy) {}
 
-  private final Pattern names = Pattern.compile(NAME);
+  private final Pattern names = Pattern.compile(ASSET_PATH);
   private final Map<String, Asset> loaded = new ConcurrentHashMap<>();
   private final ReaderPool readers;
 
@@ -141,7 +141,7 @@ public final class Assets {
     if (library != null && !LIBRARIES.containsKey(library)) {
       return null;
     }
-    String directory = library == null ? OWN : WEBJARS + LIBRARIES.get(library);
+    String directory = library == null ? CONSOLE_RESOURCES : WEBJARS + LIBRARIES.get(library);
     try (InputStream file = Assets.class.getResourceAsStream(directory + parts.group(2))) {
       if (file == null) {
         return null;
@@ -153,7 +153,7 @@ public final class Assets {
               Check.present(TYPES.get(parts.group(3)), "a file of an unknown type"),
               '"' + sha256(content) + '"',
               name.equals(INDEX)
-                  ? POLICY.formatted(sha256(importMap(content)))
+                  ? CONTENT_SECURITY_POLICY.formatted(sha256(importMap(content)))
                   : "default-src 'none'");
       loaded.put(name, asset);
       return asset;

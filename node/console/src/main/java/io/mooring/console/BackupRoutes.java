@@ -6,7 +6,7 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.SnapshotRequest;
 import io.mooring.api.etcdserverpb.SnapshotResponse;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.net.grpc.StatusMapper;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.registry.web.ApiCall;
@@ -50,7 +50,7 @@ final class BackupRoutes {
   void addTo(ApiRoutes api) {
     api.post(
         "backup/ticket",
-        Need.ROOT,
+        Privilege.ROOT,
         call ->
             Future.succeededFuture(
                 new JsonObject()
@@ -137,7 +137,7 @@ final class BackupRoutes {
       if (response.headWritten()) {
         response.reset();
       } else {
-        api.refuse(response, error);
+        api.sendError(response, error);
       }
       close();
     }

@@ -7,12 +7,12 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.eventloop.ClientTraffic;
 import io.mooring.eventloop.ClientTraffic.Client;
 import io.mooring.eventloop.Loop;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.read.ReaderPool;
 import io.mooring.registry.web.Arguments;
 import io.mooring.registry.web.HttpTraffic;
 import io.mooring.service.call.CallContext;
-import io.mooring.service.inquiry.Inquiries;
+import io.mooring.service.inquiry.PeerQueries;
 import io.mooring.watch.WatchHub;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -94,7 +94,7 @@ public final class BusiestClients {
     }
   }
 
-  private final Inquiries inquiries;
+  private final PeerQueries inquiries;
   private final ClientTraffic traffic;
   private final List<WatchHub> hubs;
   private final HttpTraffic http;
@@ -106,7 +106,7 @@ public final class BusiestClients {
    * @param hubs one for each client loop; hubs may be added later
    */
   public BusiestClients(
-      Inquiries inquiries,
+      PeerQueries inquiries,
       ClientTraffic traffic,
       List<WatchHub> hubs,
       HttpTraffic http,
@@ -120,8 +120,10 @@ public final class BusiestClients {
 
   /** Responds to the queries of other members from now on. */
   void addTopic() {
-    inquiries.answer(
-        TOPIC, Need.ROOT, (context, query) -> ofMember(context.loop(), query.getString("sort")));
+    inquiries.register(
+        TOPIC,
+        Privilege.ROOT,
+        (context, query) -> ofMember(context.loop(), query.getString("sort")));
   }
 
   /**
@@ -134,7 +136,7 @@ public final class BusiestClients {
     CallContext context = call.derive(call.loop().nowNs() + TIMEOUT_NS, call.credentials());
     List<Future<JsonObject>> reports =
         members.stream()
-            .map(it -> inquiries.ask(context, it.getID(), TOPIC, JsonObject.of("sort", sort)))
+            .map(it -> inquiries.query(context, it.getID(), TOPIC, JsonObject.of("sort", sort)))
             .toList();
     return Future.join(reports)
         .otherwiseEmpty()

@@ -3,7 +3,7 @@ package io.mooring.console;
 import io.mooring.base.MemberInfo;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.eventloop.Loop;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.net.http.BrowserGuard;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
@@ -34,9 +34,9 @@ public final class Console {
       Consensus consensus,
       ServiceFactory.Services services,
       ReaderPool readers,
-      Traffic traffic,
-      LastContacts contacts,
-      ClusterParts cluster,
+      TrafficSampler traffic,
+      LastContactTracker contacts,
+      SharedClusterState cluster,
       CatalogueService catalogue,
       CatalogueRoutes catalogueRoutes,
       DnsRoutes dns,
@@ -68,15 +68,15 @@ public final class Console {
    * for {@code /} must be added afterward.
    */
   public void addTo(Router router) {
-    router.route().order(-1).handler(Console::keepLoginAtProxy);
-    router.get("/").handler(Console::leadBrowsers);
+    router.route().order(-1).handler(Console::rewriteUnauthorizedForConsole);
+    router.get("/").handler(Console::redirectBrowsers);
     router.route(PATH + "*").useNormalizedPath(false).handler(this::handle);
   }
 
   private ApiRoutes routes() {
     ApiRoutes routes = new ApiRoutes("console", ApiRoutes.PREFIX, pipeline);
     parts.diagnostics().addTo(routes);
-    new SessionRoutes(parts).addTo(routes);
+    new ConsoleSessionRoutes(parts).addTo(routes);
     new MemberRoutes(parts).addTo(routes);
     new LeaderRoutes(parts).addTo(routes);
     new BackupRoutes(parts).addTo(routes);
@@ -84,10 +84,10 @@ public final class Console {
     routes
         .add("POST", "instances/create", call -> parts.catalogueRoutes().create(call.exchange()))
         .body(CatalogueRoutes.MAX_BODY_BYTES)
-        .needs(Need.USER);
+        .needs(Privilege.USER);
     parts.cluster().watchers().addTo(routes, parts);
     DocumentRoutes.addTo(routes, parts);
-    ReadableKeys.Source keys = new ReadableKeys.Source(parts.access(), parts.readers());
+    ReadableKeys.Factory keys = new ReadableKeys.Factory(parts.access(), parts.readers());
     new KeyRoutes(keys).addTo(routes);
     new LeaseRoutes(keys, parts.cluster().expiries()).addTo(routes);
     return routes;
@@ -120,7 +120,7 @@ public final class Console {
    * its Basic credentials for a reverse proxy. The pages learn from the response body that a login
    * is required.
    */
-  private static void keepLoginAtProxy(RoutingContext context) {
+  private static void rewriteUnauthorizedForConsole(RoutingContext context) {
     if (context.request().getHeader(BrowserGuard.CONSOLE_HEADER) != null) {
       context.addHeadersEndHandler(
           ending -> {
@@ -132,7 +132,7 @@ public final class Console {
     context.next();
   }
 
-  private static void leadBrowsers(RoutingContext context) {
+  private static void redirectBrowsers(RoutingContext context) {
     String accept = context.request().getHeader(HttpHeaders.ACCEPT);
     if (context.request().path().equals("/") && accept != null && accept.contains("text/html")) {
       redirect(context.response().putHeader(HttpHeaders.VARY, "Accept"));

@@ -1,12 +1,12 @@
 package io.mooring.console;
 
 import io.mooring.api.error.WireError;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
 import io.mooring.registry.web.HttpErrors;
 import io.mooring.registry.web.HttpPipeline;
-import io.mooring.registry.web.Login;
+import io.mooring.registry.web.PresentedCredentials;
 import io.mooring.service.call.AccessControl;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
@@ -24,17 +24,17 @@ public final class Diagnostics {
   private static final String PREFIX = "/diagnostics/";
 
   private final Consensus consensus;
-  private final ReadableKeys.Source keys;
-  private final Supplier<ClusterParts> cluster;
+  private final ReadableKeys.Factory keys;
+  private final Supplier<SharedClusterState> cluster;
 
   /** Creates the routes; {@code cluster} is not called before the first request. */
   public Diagnostics(
       Consensus consensus,
       AccessControl access,
       ReaderPool readers,
-      Supplier<ClusterParts> cluster) {
+      Supplier<SharedClusterState> cluster) {
     this.consensus = consensus;
-    this.keys = new ReadableKeys.Source(access, readers);
+    this.keys = new ReadableKeys.Factory(access, readers);
     this.cluster = cluster;
   }
 
@@ -43,8 +43,9 @@ public final class Diagnostics {
     ApiRoutes api =
         new ApiRoutes("diagnostics API", PREFIX, pipeline) {
           @Override
-          public Login login(HttpServerRequest request) {
-            Login password = Login.basic(request.getHeader(HttpHeaders.AUTHORIZATION));
+          public PresentedCredentials login(HttpServerRequest request) {
+            PresentedCredentials password =
+                PresentedCredentials.basic(request.getHeader(HttpHeaders.AUTHORIZATION));
             return password.isNone() ? super.login(request) : password;
           }
 
@@ -60,10 +61,10 @@ public final class Diagnostics {
   void addTo(ApiRoutes api) {
     api.add("POST", "usage", call -> Future.succeededFuture(UsageStream.open(keys, call)))
         .body(ApiRoutes.MAX_BODY_BYTES)
-        .needs(Need.USER);
+        .needs(Privilege.USER);
     api.post(
         "clients",
-        Need.ROOT,
+        Privilege.ROOT,
         call ->
             cluster
                 .get()

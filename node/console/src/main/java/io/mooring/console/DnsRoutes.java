@@ -1,11 +1,11 @@
 package io.mooring.console;
 
 import io.mooring.catalogue.CatalogueReader;
-import io.mooring.catalogue.Selection;
+import io.mooring.catalogue.InstanceFilter;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.control.CatalogueService;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.registry.dns.DnsServer;
 import io.mooring.registry.web.ApiCall;
 import io.vertx.core.Future;
@@ -36,7 +36,7 @@ public final class DnsRoutes {
   }
 
   void addTo(ApiRoutes api) {
-    api.get("dns", Need.USER, this::name);
+    api.get("dns", Privilege.USER, this::name);
   }
 
   private Future<JsonObject> name(ApiCall call) {
@@ -51,12 +51,13 @@ public final class DnsRoutes {
       answer.put("host", address.getAddress().getHostAddress());
     }
     return access
-        .reader(call.context())
+        .authenticateReader(call.context())
         .compose(
             reader -> {
               // Don't reveal that a service exists to a user who cannot read any of its instances.
               Service service = catalogue.view().service(name);
-              if (service == null || Selection.of(reader::mayRead).count(service).total() == 0) {
+              if (service == null
+                  || InstanceFilter.of(reader::mayRead).count(service).total() == 0) {
                 return Future.succeededFuture(answer);
               }
               return Future.fromCompletionStage(server.nameOf(name), Vertx.currentContext())

@@ -1,7 +1,7 @@
 package io.mooring.console;
 
 import io.mooring.api.error.EtcdError;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.vertx.core.json.JsonObject;
 
 /** The route that the editor calls to validate an application's configuration document. */
@@ -18,11 +18,11 @@ final class DocumentRoutes {
   static void addTo(ApiRoutes api, Console.Parts parts) {
     api.post(
         "documents/check",
-        Need.USER,
+        Privilege.USER,
         call -> {
           boolean yaml = call.arguments().required("format").equals("yaml");
           String text = call.arguments().required("text");
-          call.exchange().reserve(parsedBytes(text));
+          call.exchange().reserve(estimateParsedBytes(text));
           return parts
               .readers()
               .submit(
@@ -31,8 +31,8 @@ final class DocumentRoutes {
                       JsonObject.of(
                           "problem",
                           yaml
-                              ? DocumentCheck.yamlProblem(text, /* forSpring= */ true)
-                              : DocumentCheck.propertiesProblem(text)),
+                              ? DocumentValidator.yamlError(text, /* forSpring= */ true)
+                              : DocumentValidator.propertiesError(text)),
                   EtcdError.TOO_MANY_REQUESTS);
         });
   }
@@ -41,7 +41,7 @@ final class DocumentRoutes {
    * Estimates the heap size of the parsed document by counting the characters that can start or end
    * a node.
    */
-  private static long parsedBytes(String text) {
+  private static long estimateParsedBytes(String text) {
     long nodes = text.chars().filter(next -> "\n\r,:?[{-".indexOf(next) >= 0).count();
     return BYTES_PER_CHAR * text.length() + NODE_BYTES * nodes;
   }

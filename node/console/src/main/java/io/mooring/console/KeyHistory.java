@@ -38,8 +38,8 @@ final class KeyHistory {
    *     response
    */
   static JsonObject versions(ReadableKeys keys, byte[] key, long from) {
-    long newest = keys.newest();
-    long oldest = keys.oldest();
+    long newest = keys.newestRevision();
+    long oldest = keys.oldestRevision();
     JsonArray rows = new JsonArray();
     long at = from > 0 ? Math.min(from, newest) : newest;
     boolean present = keys.get(key, newest, false) != null;
@@ -54,7 +54,7 @@ final class KeyHistory {
         rows.add(row(version, oldest));
         at = version.modRevision() - 1;
       }
-      if (rows.size() >= MAX_VERSIONS || keys.outOfTime()) {
+      if (rows.size() >= MAX_VERSIONS || keys.isOutOfTime()) {
         break;
       }
     }
@@ -64,7 +64,7 @@ final class KeyHistory {
 
   private static JsonObject row(Version version, long oldest) {
     byte[] payload = Check.present(version.payload(), "a version without its payload");
-    return Rows.describe(new JsonObject(), KeyValueCodec.value(payload))
+    return KeyRows.putValuePreview(new JsonObject(), KeyValueCodec.value(payload))
         .put("revision", Long.toString(version.modRevision()))
         .put("readAt", Long.toString(Math.max(oldest, version.modRevision())))
         .put("version", Long.toString(version.version()))
@@ -79,20 +79,20 @@ final class KeyHistory {
    * @param after the {@code revision} field of the previous response, or 0 for all recent changes
    */
   static JsonObject changes(ReadableKeys keys, ByteString prefix, long after) {
-    long newest = keys.newest();
-    long first = Math.max(keys.oldest(), newest - MAX_REVISIONS + 1);
+    long newest = keys.newestRevision();
+    long first = Math.max(keys.oldestRevision(), newest - MAX_REVISIONS + 1);
     long from = Math.max(first, Math.min(after, newest) + 1);
     KeyRange range = KeyRange.ofPrefix(prefix);
     List<Change> last = new ArrayList<>();
-    boolean whole = true;
+    boolean complete = true;
     // Cursors only move forward, so scan windows of doubling size, starting with the newest
     // revisions.
-    for (long to = newest, step = 16; to >= from && whole; to -= step, step *= 2) {
-      whole = collect(keys, range, Math.max(from, to - step + 1), to, last);
+    for (long to = newest, step = 16; to >= from && complete; to -= step, step *= 2) {
+      complete = collect(keys, range, Math.max(from, to - step + 1), to, last);
     }
     // If the page is ahead of the store, the history that it saw has been lost.
-    boolean gap = !whole || (after > 0 && from > after + 1) || after > newest;
-    Rows rows = new Rows(MAX_CHANGES);
+    boolean gap = !complete || (after > 0 && from > after + 1) || after > newest;
+    KeyRows rows = new KeyRows(MAX_CHANGES);
     for (Change change : last) {
       if (rows.isFull()) {
         gap = true;
@@ -110,11 +110,11 @@ final class KeyHistory {
   private static boolean collect(
       ReadableKeys keys, KeyRange range, long from, long to, List<Change> last) {
     ArrayDeque<Change> found = new ArrayDeque<>();
-    boolean whole = true;
+    boolean complete = true;
     try (ChangeCursor cursor = keys.snapshot().changes(from, to)) {
       for (int seen = 1; cursor.next(); seen++) {
-        if (seen % CHANGES_PER_CHECK == 0 && keys.outOfTime()) {
-          whole = false;
+        if (seen % CHANGES_PER_CHECK == 0 && keys.isOutOfTime()) {
+          complete = false;
           break;
         }
         ByteString key = ByteString.copyFrom(cursor.key());
@@ -123,17 +123,17 @@ final class KeyHistory {
         }
         if (last.size() + found.size() > MAX_CHANGES) {
           found.removeLast();
-          whole = false;
+          complete = false;
         }
       }
     }
     last.addAll(found);
-    return whole;
+    return complete;
   }
 
   private record Change(ByteString key, long revision, boolean deleted) {
 
-    void addTo(Rows rows, ReadableKeys keys) {
+    void addTo(KeyRows rows, ReadableKeys keys) {
       JsonObject row = rows.add(key).put("revision", Long.toString(revision));
       Version version = deleted ? null : keys.get(key.toByteArray(), revision, true);
       if (version == null) {

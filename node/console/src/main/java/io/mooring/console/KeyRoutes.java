@@ -1,7 +1,7 @@
 package io.mooring.console;
 
 import com.google.protobuf.ByteString;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.registry.web.ApiCall;
 import io.mooring.registry.web.Arguments;
@@ -18,25 +18,26 @@ import java.util.function.Function;
  */
 final class KeyRoutes {
 
-  private final ReadableKeys.Source source;
+  private final ReadableKeys.Factory source;
 
-  KeyRoutes(ReadableKeys.Source source) {
+  KeyRoutes(ReadableKeys.Factory source) {
     this.source = source;
   }
 
   void addTo(ApiRoutes api) {
-    api.post("keys/tree", Need.USER, this::tree);
-    api.post("keys/summary", Need.USER, this::summary);
-    api.post("keys/search", Need.USER, this::search);
-    api.post("keys/history", Need.USER, this::history);
-    api.post("keys/changes", Need.USER, this::changes);
+    api.post("keys/tree", Privilege.USER, this::tree);
+    api.post("keys/summary", Privilege.USER, this::summary);
+    api.post("keys/search", Privilege.USER, this::search);
+    api.post("keys/history", Privilege.USER, this::history);
+    api.post("keys/changes", Privilege.USER, this::changes);
   }
 
   private Future<JsonObject> tree(ApiCall call) {
     ByteString prefix = call.arguments().bytes("prefix");
     ByteString from = call.arguments().bytes("from");
     long revision = call.arguments().number("revision", 0);
-    return read(call, keys -> KeyTree.level(keys, prefix, from, keys.revision(revision)));
+    return read(
+        call, keys -> KeyTree.listLevel(keys, prefix, from, keys.resolveRevision(revision)));
   }
 
   /**
@@ -59,7 +60,7 @@ final class KeyRoutes {
                   .put("writable", keys.mayWrite(range));
           return range.point()
               ? summary
-              : summary.put("count", keys.count(range, keys.revision(revision)));
+              : summary.put("count", keys.count(range, keys.resolveRevision(revision)));
         });
   }
 
@@ -75,7 +76,7 @@ final class KeyRoutes {
     }
     ByteString from = call.arguments().bytes("from");
     long revision = call.arguments().number("revision", 0);
-    return read(call, keys -> search.run(keys, from, keys.revision(revision)));
+    return read(call, keys -> search.run(keys, from, keys.resolveRevision(revision)));
   }
 
   private Future<JsonObject> history(ApiCall call) {
@@ -98,7 +99,7 @@ final class KeyRoutes {
         call.context(),
         keys ->
             work.apply(keys)
-                .put("revision", Long.toString(keys.newest()))
-                .put("oldest", Long.toString(keys.oldest())));
+                .put("revision", Long.toString(keys.newestRevision()))
+                .put("oldest", Long.toString(keys.oldestRevision())));
   }
 }

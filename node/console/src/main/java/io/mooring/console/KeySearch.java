@@ -27,7 +27,7 @@ record KeySearch(ByteString prefix, ByteString text, boolean inValues) {
    * @param from empty, or the {@code next} field of the previous response
    */
   JsonObject run(ReadableKeys keys, ByteString from, long revision) {
-    Rows rows = new Rows(MAX_ROWS);
+    KeyRows rows = new KeyRows(MAX_ROWS);
     JsonObject found = new JsonObject().put("rows", rows.json());
     byte[] wanted = text.toByteArray();
     for (int i = 0; i < wanted.length; i++) {
@@ -35,17 +35,17 @@ record KeySearch(ByteString prefix, ByteString text, boolean inValues) {
     }
     long scanned = 0;
     boolean advanced = false;
-    for (KeyRange part : keys.within(prefix, from.toByteArray())) {
+    for (KeyRange part : keys.readableRanges(prefix, from.toByteArray())) {
       try (VersionCursor cursor = keys.snapshot().range(part.from(), part.to(), revision)) {
         for (VersionCursor.Step step; (step = cursor.step()) != VersionCursor.Step.END; ) {
-          if (rows.isFull() || (advanced && keys.outOfTime())) {
-            String next = Rows.base64(ByteString.copyFrom(cursor.key()));
+          if (rows.isFull() || (advanced && keys.isOutOfTime())) {
+            String next = KeyRows.base64(ByteString.copyFrom(cursor.key()));
             return found.put("scanned", scanned).put("next", next);
           }
           advanced = true;
           if (step == VersionCursor.Step.VERSION) {
             scanned++;
-            consider(cursor, wanted, rows);
+            addIfMatches(cursor, wanted, rows);
           }
         }
       }
@@ -53,7 +53,7 @@ record KeySearch(ByteString prefix, ByteString text, boolean inValues) {
     return found.put("scanned", scanned);
   }
 
-  private void consider(VersionCursor cursor, byte[] wanted, Rows rows) {
+  private void addIfMatches(VersionCursor cursor, byte[] wanted, KeyRows rows) {
     ByteBuffer key = cursor.key();
     boolean byName = contains(key, wanted);
     if (!byName && !inValues) {
@@ -62,7 +62,7 @@ record KeySearch(ByteString prefix, ByteString text, boolean inValues) {
     ByteString name = ByteString.copyFrom(key);
     ByteString value = KeyValueCodec.parse(cursor.payload()).getValue();
     if (byName || contains(value.asReadOnlyByteBuffer(), wanted)) {
-      Rows.describe(rows.add(name), value)
+      KeyRows.putValuePreview(rows.add(name), value)
           .put("revision", Long.toString(cursor.modRevision()))
           .put("lease", Long.toString(cursor.leaseId()));
     }

@@ -18,7 +18,7 @@ final class KeyTree {
   private final ReadableKeys keys;
   private final ByteString prefix;
   private final long revision;
-  private final Rows rows = new Rows(MAX_ROWS);
+  private final KeyRows rows = new KeyRows(MAX_ROWS);
   private boolean advanced;
 
   /** The next key to examine; null past the end of the key space. */
@@ -36,16 +36,17 @@ final class KeyTree {
    *
    * @param from empty, or the {@code next} field of the previous response
    */
-  static JsonObject level(ReadableKeys keys, ByteString prefix, ByteString from, long revision) {
+  static JsonObject listLevel(
+      ReadableKeys keys, ByteString prefix, ByteString from, long revision) {
     KeyTree tree = new KeyTree(keys, prefix, from, revision);
     ByteString next = tree.scan();
     JsonObject level = new JsonObject().put("rows", tree.rows.json());
-    return next == null ? level : level.put("next", Rows.base64(next));
+    return next == null ? level : level.put("next", KeyRows.base64(next));
   }
 
   /** Returns the key at which the next request continues, or null at the end. */
   private @Nullable ByteString scan() {
-    for (KeyRange part : keys.within(KeyRange.ofPrefix(prefix))) {
+    for (KeyRange part : keys.readableRanges(KeyRange.ofPrefix(prefix))) {
       while (position != null && KeyRange.compareEnds(position, part.to()) < 0) {
         byte[] from = KeyRange.compareEnds(position, part.from()) > 0 ? position : part.from();
         ByteString next = scanToFolder(from, part.to());
@@ -65,7 +66,7 @@ final class KeyTree {
     try (VersionCursor cursor = keys.snapshot().range(from, to, revision)) {
       for (VersionCursor.Step step; (step = cursor.step()) != VersionCursor.Step.END; ) {
         ByteString key = ByteString.copyFrom(cursor.key());
-        if (rows.isFull() || (advanced && keys.outOfTime())) {
+        if (rows.isFull() || (advanced && keys.isOutOfTime())) {
           return key;
         }
         advanced = true;

@@ -138,10 +138,10 @@ final class KeyUsage {
   /** Scans some changes, and returns whether the pass is complete. */
   private boolean scanHistory(ReadableKeys keys) {
     // The versions that were replaced at the compact revision have been removed.
-    long oldest = keys.oldest() + 1;
+    long oldest = keys.oldestRevision() + 1;
     if (lastRevision == 0) {
       firstRevision = oldest;
-      lastRevision = keys.newest();
+      lastRevision = keys.newestRevision();
       nextChange = new Revision(oldest, 0);
     }
     compacted |= oldest > firstRevision;
@@ -191,13 +191,14 @@ final class KeyUsage {
 
   /** Scans some live keys, and returns whether the pass is complete. */
   private boolean scanKeys(ReadableKeys keys) {
-    compacted |= keys.oldest() >= firstRevision;
+    compacted |= keys.oldestRevision() >= firstRevision;
     if (expectedKeys < 0) {
-      expectedKeys = keys.count(KeyRange.ofPrefix(prefix), keys.newest());
+      expectedKeys = keys.count(KeyRange.ofPrefix(prefix), keys.newestRevision());
     }
     int records = 0;
-    for (KeyRange part : keys.within(prefix, nextKey)) {
-      try (VersionCursor cursor = keys.snapshot().range(part.from(), part.to(), keys.newest())) {
+    for (KeyRange part : keys.readableRanges(prefix, nextKey)) {
+      try (VersionCursor cursor =
+          keys.snapshot().range(part.from(), part.to(), keys.newestRevision())) {
         for (VersionCursor.Step step; (step = cursor.step()) != VersionCursor.Step.END; records++) {
           ByteBuffer key = cursor.key();
           if (endsStep(keys, records)) {
@@ -279,7 +280,7 @@ final class KeyUsage {
                 rows.add(
                     child
                         .toJson()
-                        .put("name", Rows.base64(child.name))
+                        .put("name", KeyRows.base64(child.name))
                         .put("is_prefix", isPrefix(child.name))));
     return JsonObject.of("children", rows, "total", total.toJson(), "compacted", compacted);
   }

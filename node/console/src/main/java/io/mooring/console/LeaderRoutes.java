@@ -2,13 +2,13 @@ package io.mooring.console;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.MoveLeaderRequest;
+import io.mooring.audit.AuditChanges;
 import io.mooring.audit.Auditor;
-import io.mooring.audit.Changes;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.registry.web.ApiCall;
 import io.mooring.registry.web.Arguments;
 import io.mooring.service.MaintenanceService;
-import io.mooring.service.inquiry.Inquiries;
+import io.mooring.service.inquiry.PeerQueries;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.function.Supplier;
@@ -31,10 +31,10 @@ final class LeaderRoutes {
    * Registers the query handler that runs on the leader and delegates to the MoveLeader RPC's
    * service.
    */
-  static void answer(Inquiries inquiries, MaintenanceService maintenance) {
-    inquiries.answer(
+  static void registerQueryHandler(PeerQueries inquiries, MaintenanceService maintenance) {
+    inquiries.register(
         TOPIC,
-        Need.ROOT,
+        Privilege.ROOT,
         (context, arguments) ->
             maintenance
                 .moveLeader(
@@ -48,7 +48,7 @@ final class LeaderRoutes {
   }
 
   void addTo(ApiRoutes api) {
-    api.post("leader", Need.ROOT, this::move);
+    api.post("leader", Privilege.ROOT, this::move);
   }
 
   private Future<JsonObject> move(ApiCall call) {
@@ -66,11 +66,11 @@ final class LeaderRoutes {
         () ->
             parts
                 .cluster()
-                .inquiries()
-                .ask(call.context(), leaderId, TOPIC, JsonObject.of("to", to));
+                .peerQueries()
+                .query(call.context(), leaderId, TOPIC, JsonObject.of("to", to));
     Auditor auditor = parts.services().auditor();
     return auditor == null
         ? ask.get()
-        : auditor.administer(call.context(), Changes.ofMember("move-leader", to), ask);
+        : auditor.administer(call.context(), AuditChanges.ofMember("move-leader", to), ask);
   }
 }

@@ -3,7 +3,7 @@ package io.mooring.console;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.storage.tree.TreeCursor;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseTable;
 import io.mooring.registry.web.ApiCall;
@@ -42,19 +42,19 @@ final class LeaseRoutes {
    */
   private record Candidates(LongArrayList ids, boolean all, long total, boolean complete) {}
 
-  private final ReadableKeys.Source source;
-  private final Expiries expiries;
+  private final ReadableKeys.Factory source;
+  private final LeaseExpiryQuery expiries;
 
-  LeaseRoutes(ReadableKeys.Source source, Expiries expiries) {
+  LeaseRoutes(ReadableKeys.Factory source, LeaseExpiryQuery expiries) {
     this.source = source;
     this.expiries = expiries;
   }
 
   void addTo(ApiRoutes api) {
-    api.post("leases/list", Need.USER, this::list);
-    api.post("leases/one", Need.USER, this::one);
-    api.post("locks/list", Need.USER, this::locks);
-    api.post("locks/one", Need.USER, this::lock);
+    api.post("leases/list", Privilege.USER, this::list);
+    api.post("leases/one", Privilege.USER, this::one);
+    api.post("locks/list", Privilege.USER, this::locks);
+    api.post("locks/one", Privilege.USER, this::lock);
   }
 
   /**
@@ -70,8 +70,8 @@ final class LeaseRoutes {
             found -> {
               Future<Map<Long, Long>> times =
                   found.all
-                      ? expiries.ofAll(context, MAX_ROWS)
-                      : expiries.among(context, found.ids.toLongArray(), MAX_ROWS);
+                      ? expiries.nextToExpire(context, MAX_ROWS)
+                      : expiries.nextToExpireAmong(context, found.ids.toLongArray(), MAX_ROWS);
               return times.compose(known -> source.read(context, keys -> list(keys, found, known)));
             });
   }
@@ -121,7 +121,7 @@ final class LeaseRoutes {
     CallContext context = call.context();
     long id = call.arguments().number("id", 0);
     return expiries
-        .among(context, new long[] {id}, 1)
+        .nextToExpireAmong(context, new long[] {id}, 1)
         .compose(times -> source.read(context, keys -> one(keys, id, times)));
   }
 
@@ -144,7 +144,7 @@ final class LeaseRoutes {
   private Future<JsonObject> locks(ApiCall call) {
     ByteString prefix = call.arguments().bytes("prefix");
     boolean numbered = call.arguments().number("numbered", 1) != 0;
-    return withTimes(
+    return withLeaseTimes(
         call.context(),
         keys -> LockQueues.list(keys, prefix, numbered),
         list -> objects(list.getJsonArray("rows")));
@@ -152,14 +152,14 @@ final class LeaseRoutes {
 
   private Future<JsonObject> lock(ApiCall call) {
     ByteString name = call.arguments().bytes("name");
-    return withTimes(call.context(), keys -> LockQueues.one(keys, name), List::of);
+    return withLeaseTimes(call.context(), keys -> LockQueues.one(keys, name), List::of);
   }
 
   /**
    * Builds a response and adds the lease's TTL and remaining time to each request in its lock
    * queues.
    */
-  private Future<JsonObject> withTimes(
+  private Future<JsonObject> withLeaseTimes(
       CallContext context,
       Function<ReadableKeys, JsonObject> read,
       Function<JsonObject, List<JsonObject>> queues) {
@@ -174,7 +174,7 @@ final class LeaseRoutes {
                       .toList();
               long[] ids = requests.stream().mapToLong(LeaseRoutes::leaseOf).toArray();
               return expiries
-                  .among(context, ids, ids.length)
+                  .nextToExpireAmong(context, ids, ids.length)
                   .map(
                       times -> {
                         for (JsonObject request : requests) {

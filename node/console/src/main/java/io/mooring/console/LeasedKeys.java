@@ -46,7 +46,8 @@ final class LeasedKeys {
   static boolean scan(ReadableKeys keys, ByteString prefix, Visitor visitor) {
     KeyRange range = KeyRange.ofPrefix(prefix);
     boolean fewerKeysThanLeases =
-        keys.count(range, keys.newest()) < Math.min(MAX_SORTED, keys.view().leases().size());
+        keys.count(range, keys.newestRevision())
+            < Math.min(MAX_SORTED, keys.view().leases().size());
     List<Attachment> sorted = fewerKeysThanLeases ? sortByLease(keys, range) : null;
     return sorted == null
         ? scanLeases(keys, prefix, visitor)
@@ -57,8 +58,9 @@ final class LeasedKeys {
   private static @Nullable List<Attachment> sortByLease(ReadableKeys keys, KeyRange range) {
     List<Attachment> found = new ArrayList<>();
     long bytes = 0;
-    for (KeyRange part : keys.within(range)) {
-      try (VersionCursor at = keys.snapshot().range(part.from(), part.to(), keys.newest())) {
+    for (KeyRange part : keys.readableRanges(range)) {
+      try (VersionCursor at =
+          keys.snapshot().range(part.from(), part.to(), keys.newestRevision())) {
         while (at.next()) {
           // A key restored from an etcd backup can name a lease that no longer exists.
           if (keys.view().leases().get(at.leaseId()) != null) {
@@ -100,10 +102,10 @@ final class LeasedKeys {
    */
   static JsonObject describe(
       JsonObject lease, ReadableKeys keys, long leaseId, int listed, int counted) {
-    Rows names = new Rows(listed);
+    KeyRows names = new KeyRows(listed);
     lease.put("keys", names.json());
     int count = 0;
-    for (KeyRange part : keys.within(KeyRange.ofPrefix(ByteString.EMPTY))) {
+    for (KeyRange part : keys.readableRanges(KeyRange.ofPrefix(ByteString.EMPTY))) {
       try (TableCursor rows =
           LeaseRows.attachments(keys.snapshot(), leaseId, part.from(), part.to())) {
         for (; rows.next(); count++) {

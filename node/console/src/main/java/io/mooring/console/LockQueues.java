@@ -35,12 +35,12 @@ final class LockQueues {
   private static final int MAX_KEY_BYTES = 1024;
 
   /** The number of requests shown per queue in the list, and on the queue's detail page. */
-  private static final int LISTED = 4;
+  private static final int LIST_REQUESTS = 4;
 
-  private static final int DETAILED = 200;
+  private static final int DETAIL_REQUESTS = 200;
 
   /** The maximum number of keys that one response scans to sort its queues. */
-  private static final int MAX_ORDERED = 200_000;
+  private static final int MAX_SORTED_KEYS = 200_000;
 
   private record Request(ByteString key, long created, long leaseId) {}
 
@@ -79,12 +79,13 @@ final class LockQueues {
             .reversed()
             .thenComparing(Map.Entry::getKey, ByteString.unsignedLexicographicalComparator());
     JsonArray rows = new JsonArray();
-    int budget = MAX_ORDERED;
+    int budget = MAX_SORTED_KEYS;
     for (ByteString name :
         first(lengths.entrySet(), MAX_QUEUES, longestFirst).stream()
             .map(Map.Entry::getKey)
             .toList()) {
-      JsonObject queue = queue(keys, name, LISTED, Math.max(budget, MAX_ORDERED / MAX_QUEUES));
+      JsonObject queue =
+          queue(keys, name, LIST_REQUESTS, Math.max(budget, MAX_SORTED_KEYS / MAX_QUEUES));
       budget -= queue.getInteger("length");
       rows.add(queue);
     }
@@ -97,7 +98,7 @@ final class LockQueues {
 
   /** Describes one queue, which may be empty. */
   static JsonObject one(ReadableKeys keys, ByteString name) {
-    return queue(keys, name, DETAILED, MAX_ORDERED);
+    return queue(keys, name, DETAIL_REQUESTS, MAX_SORTED_KEYS);
   }
 
   /**
@@ -113,7 +114,7 @@ final class LockQueues {
     }
     int before = lastSlash(key, end);
     return ByteString.copyFrom(
-        key, 0, numbered && before > 0 && isCounter(key, before + 1, end) ? before : end);
+        key, 0, numbered && before > 0 && isSequenceNumber(key, before + 1, end) ? before : end);
   }
 
   private static boolean endsWith(byte[] key, int slash, String text) {
@@ -128,7 +129,7 @@ final class LockQueues {
     return at;
   }
 
-  private static boolean isCounter(byte[] key, int from, int to) {
+  private static boolean isSequenceNumber(byte[] key, int from, int to) {
     for (int i = from; i < to; i++) {
       if (key[i] < '0' || key[i] > '9') {
         return false;
@@ -143,10 +144,10 @@ final class LockQueues {
    */
   private static JsonObject queue(ReadableKeys keys, ByteString name, int listed, int ordered) {
     KeyRange below = KeyRange.ofPrefix(name.concat(ByteString.copyFromUtf8("/")));
-    long revision = keys.newest();
+    long revision = keys.newestRevision();
     PriorityQueue<Request> youngestFirst = new PriorityQueue<>(OLDEST_FIRST.reversed());
     int length = 0;
-    for (KeyRange part : keys.within(below)) {
+    for (KeyRange part : keys.readableRanges(below)) {
       try (VersionCursor cursor = keys.snapshot().range(part.from(), part.to(), revision)) {
         for (; length < ordered && cursor.next(); length++) {
           ByteString key = ByteString.copyFrom(cursor.key());
@@ -157,14 +158,14 @@ final class LockQueues {
         }
       }
     }
-    Rows requests = new Rows(listed);
+    KeyRows requests = new KeyRows(listed);
     for (Request request : youngestFirst.stream().sorted(OLDEST_FIRST).toList()) {
       if (!requests.isFull()) {
         describe(requests.add(request.key), request, keys, revision);
       }
     }
     return new JsonObject()
-        .put("name", Rows.base64(name))
+        .put("name", KeyRows.base64(name))
         .put("length", length)
         .put("partial", length == ordered || !keys.covers(below))
         .put("requests", requests.json());
@@ -173,7 +174,7 @@ final class LockQueues {
   private static void describe(JsonObject row, Request request, ReadableKeys keys, long revision) {
     Version version = keys.get(request.key.toByteArray(), revision, true);
     byte[] payload = version == null ? null : version.payload();
-    Rows.describe(row, payload == null ? ByteString.EMPTY : KeyValueCodec.value(payload))
+    KeyRows.putValuePreview(row, payload == null ? ByteString.EMPTY : KeyValueCodec.value(payload))
         .put("created", Long.toString(request.created))
         .put("lease", Long.toString(request.leaseId));
   }

@@ -3,9 +3,9 @@ package io.mooring.console;
 import com.google.protobuf.ByteString;
 import io.mooring.diagnostics.SlowRequest;
 import io.mooring.eventloop.Loop;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.service.inquiry.Inquiries;
+import io.mooring.service.inquiry.PeerQueries;
 import io.mooring.watch.LaggingStream;
 import io.mooring.watch.WatchHub;
 import io.vertx.core.Future;
@@ -36,12 +36,12 @@ public final class MemberActivity {
   /** Longer keys are truncated. */
   private static final int MAX_KEY_BYTES = 256;
 
-  private record Seen(SlowRequest request, long atNs) {}
+  private record RecordedRequest(SlowRequest request, long atNs) {}
 
   private final List<WatchHub> hubs;
 
   /** A ring buffer that overwrites the oldest request. */
-  private final AtomicReferenceArray<@Nullable Seen> latest =
+  private final AtomicReferenceArray<@Nullable RecordedRequest> latest =
       new AtomicReferenceArray<>(MAX_REQUESTS);
 
   private final AtomicLong slowCount = new AtomicLong();
@@ -56,16 +56,17 @@ public final class MemberActivity {
   }
 
   /** Records a slow request, replacing the oldest one if the buffer is full. */
-  public void slow(SlowRequest request) {
+  public void recordSlowRequest(SlowRequest request) {
     latest.set(
-        (int) (slowCount.getAndIncrement() % MAX_REQUESTS), new Seen(request, System.nanoTime()));
+        (int) (slowCount.getAndIncrement() % MAX_REQUESTS),
+        new RecordedRequest(request, System.nanoTime()));
   }
 
   /** Registers the peer query handler. */
-  void addTo(Inquiries inquiries) {
-    inquiries.answer(
+  void addTo(PeerQueries inquiries) {
+    inquiries.register(
         TOPIC,
-        Need.ROOT,
+        Privilege.ROOT,
         (context, arguments) ->
             laggingStreams(context.loop())
                 .map(
@@ -76,15 +77,15 @@ public final class MemberActivity {
   }
 
   private JsonArray slowRequests() {
-    List<Seen> newestFirst =
+    List<RecordedRequest> newestFirst =
         IntStream.range(0, MAX_REQUESTS)
             .mapToObj(latest::get)
             .filter(Objects::nonNull)
-            .sorted(Comparator.comparingLong(Seen::atNs).reversed())
+            .sorted(Comparator.comparingLong(RecordedRequest::atNs).reversed())
             .toList();
     long nowNs = System.nanoTime();
     JsonArray requests = new JsonArray();
-    for (Seen seen : newestFirst) {
+    for (RecordedRequest seen : newestFirst) {
       SlowRequest request = seen.request;
       requests.add(
           new JsonObject()
@@ -136,14 +137,14 @@ public final class MemberActivity {
     boolean prefix = Arrays.equals(end, KeyRange.ofPrefix(ByteString.copyFrom(range.from())).to());
     return new JsonObject()
         .put("shape", range.point() ? "key" : prefix ? "prefix" : "range")
-        .put("key", shortened(range.from()))
-        .put("end", end == null ? "" : shortened(end))
+        .put("key", encodeTruncated(range.from()))
+        .put("end", end == null ? "" : encodeTruncated(end))
         .put("lagRevisions", stream.lagRevisions())
         .put("watchers", stream.laggingWatchers())
         .put("clientIsSlow", stream.clientIsSlow());
   }
 
-  private static String shortened(byte[] key) {
+  private static String encodeTruncated(byte[] key) {
     return Base64.getEncoder()
         .encodeToString(Arrays.copyOf(key, Math.min(key.length, MAX_KEY_BYTES)));
   }

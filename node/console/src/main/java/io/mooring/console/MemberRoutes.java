@@ -5,7 +5,7 @@ import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.machine.cluster.AlarmTable;
 import io.mooring.raft.FailureTolerance;
 import io.mooring.raft.MemberLinks;
@@ -14,7 +14,7 @@ import io.mooring.raft.TermHistory;
 import io.mooring.registry.web.ApiCall;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
-import io.mooring.service.inquiry.Inquiries;
+import io.mooring.service.inquiry.PeerQueries;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -42,9 +42,9 @@ import org.jspecify.annotations.Nullable;
 final class MemberRoutes {
 
   /** How long a request waits for a peer query, measured from the start of the query. */
-  private static final long PATIENCE_NS = TimeUnit.MILLISECONDS.toNanos(300);
+  private static final long MAX_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(300);
 
-  private static final long INQUIRY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
+  private static final long QUERY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
 
   /** Statistics older than this are not shown. */
   private static final long MAX_AGE_NS = TimeUnit.SECONDS.toNanos(5);
@@ -52,56 +52,59 @@ final class MemberRoutes {
   private final Console.Parts parts;
   private final Loop loop;
   private final MemberLinks links;
-  private final Inquiries inquiries;
-  private final Map<Long, Source> sources = new HashMap<>();
+  private final PeerQueries inquiries;
+  private final Map<Long, CachedStats> sources = new HashMap<>();
 
   MemberRoutes(Console.Parts parts) {
     this.parts = parts;
     this.loop = parts.loop();
     this.links = parts.cluster().links();
-    this.inquiries = parts.cluster().inquiries();
+    this.inquiries = parts.cluster().peerQueries();
   }
 
   void addTo(ApiRoutes api) {
-    api.get("members", Need.USER, call -> members());
+    api.get("members", Privilege.USER, call -> members());
     api.get(
         "members/activity",
-        Need.ROOT,
-        call -> askAll(call, MemberActivity.TOPIC, INQUIRY_TIMEOUT_NS));
-    api.get("members/traffic", Need.USER, call -> askAll(call, Traffic.TOPIC, 2 * PATIENCE_NS));
+        Privilege.ROOT,
+        call -> queryAllMembers(call, MemberActivity.TOPIC, QUERY_TIMEOUT_NS));
+    api.get(
+        "members/traffic",
+        Privilege.USER,
+        call -> queryAllMembers(call, TrafficSampler.TOPIC, 2 * MAX_WAIT_NS));
   }
 
   /** This event loop's cached statistics for one member. */
-  private final class Source {
+  private final class CachedStats {
     private final long memberId;
 
     /**
      * Completes when the query in flight finishes or the wait for it times out; null if none is in
      * flight.
      */
-    private @Nullable Promise<Void> awaited;
+    private @Nullable Promise<Void> inFlight;
 
     private @Nullable AsyncResult<JsonObject> latest;
     private long latestNs;
 
-    Source(long memberId) {
+    CachedStats(long memberId) {
       this.memberId = memberId;
     }
 
     Future<Void> refresh() {
-      if (awaited != null) {
-        return awaited.future();
+      if (inFlight != null) {
+        return inFlight.future();
       }
       Promise<Void> done = loop.promise();
-      awaited = done;
-      Loop.Timer patience = loop.timer(PATIENCE_NS, done::tryComplete);
+      inFlight = done;
+      Loop.Timer patience = loop.timer(MAX_WAIT_NS, done::tryComplete);
       inquiries
-          .ask(context(Credentials.NONE), memberId, MemberFigures.TOPIC, new JsonObject())
+          .query(context(Credentials.NONE), memberId, MemberStats.TOPIC, new JsonObject())
           .onComplete(
-              answer -> {
+              response -> {
                 patience.cancel();
-                awaited = null;
-                latest = answer;
+                inFlight = null;
+                latest = response;
                 latestNs = loop.nowNs();
                 done.tryComplete();
               });
@@ -127,11 +130,16 @@ final class MemberRoutes {
     sources.keySet().removeIf(id -> view.members().get(id) == null);
     List<Member> members = new ArrayList<>(view.members().list());
     members.sort(Comparator.comparing(Member::getName));
-    List<Source> all =
-        members.stream().map(each -> sources.computeIfAbsent(each.getID(), Source::new)).toList();
+    List<CachedStats> all =
+        members.stream()
+            .map(each -> sources.computeIfAbsent(each.getID(), CachedStats::new))
+            .toList();
     return Future.all(
-            all.stream().filter(each -> isConnected(each.memberId)).map(Source::refresh).toList())
-        .map(done -> describe(view, members, all.stream().map(Source::read).toList()));
+            all.stream()
+                .filter(each -> isConnected(each.memberId))
+                .map(CachedStats::refresh)
+                .toList())
+        .map(done -> describe(view, members, all.stream().map(CachedStats::read).toList()));
   }
 
   private JsonObject describe(View view, List<Member> members, List<JsonObject> rows) {
@@ -211,12 +219,12 @@ final class MemberRoutes {
   }
 
   /** Returns the responses of the members that respond, keyed by member ID. */
-  private Future<JsonObject> askAll(ApiCall call, String topic, long timeoutNs) {
+  private Future<JsonObject> queryAllMembers(ApiCall call, String topic, long timeoutNs) {
     return parts
         .cluster()
-        .askAll(
+        .queryAllMembers(
             call.context(), parts.consensus().view().members(), topic, new JsonObject(), timeoutNs)
-        .map(answers -> JsonObject.of("members", new JsonObject(new TreeMap<>(answers))));
+        .map(responses -> JsonObject.of("members", new JsonObject(new TreeMap<>(responses))));
   }
 
   private boolean isConnected(long memberId) {
@@ -224,7 +232,7 @@ final class MemberRoutes {
   }
 
   private CallContext context(Credentials credentials) {
-    return new CallContext(loop, loop.nowNs() + INQUIRY_TIMEOUT_NS, credentials, false);
+    return new CallContext(loop, loop.nowNs() + QUERY_TIMEOUT_NS, credentials, false);
   }
 
   private static String hex(long id) {

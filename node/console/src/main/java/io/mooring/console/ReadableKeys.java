@@ -39,12 +39,12 @@ final class ReadableKeys {
   private static final long SLICE_NS = TimeUnit.MILLISECONDS.toNanos(150);
 
   /** Creates a {@link ReadableKeys} for each request. One instance per client event loop. */
-  record Source(AccessControl access, ReaderPool readers) {
+  record Factory(AccessControl access, ReaderPool readers) {
 
     /** Runs {@code work} on a reader thread, with the keys that the caller may read. */
     <T> Future<T> read(CallContext context, Function<ReadableKeys, T> work) {
       return access
-          .local(context, () -> Access.need(Access.Need.USER))
+          .local(context, () -> Access.need(Access.Privilege.USER))
           .compose(
               view ->
                   access
@@ -98,8 +98,8 @@ final class ReadableKeys {
   }
 
   /**
-   * Returns the unfiltered engine snapshot. Callers must expose only the keys that {@link #within}
-   * or {@link #contains} allows.
+   * Returns the unfiltered engine snapshot. Callers must expose only the keys that {@link
+   * #readableRanges} or {@link #contains} allows.
    */
   Snapshot snapshot() {
     return snapshot;
@@ -109,7 +109,7 @@ final class ReadableKeys {
    * Returns whether the request has used up its time slice and must tell the browser where to
    * continue.
    */
-  boolean outOfTime() {
+  boolean isOutOfTime() {
     return elapsedNs() > SLICE_NS;
   }
 
@@ -121,12 +121,12 @@ final class ReadableKeys {
    * Returns the newest readable revision. It is later than the view's if a compaction has overtaken
    * the view.
    */
-  long newest() {
-    return Math.max(view.revision(), oldest());
+  long newestRevision() {
+    return Math.max(view.revision(), oldestRevision());
   }
 
   /** Returns the oldest revision that has not been compacted. */
-  long oldest() {
+  long oldestRevision() {
     return Math.max(1, snapshot.state().compactRevision());
   }
 
@@ -136,19 +136,19 @@ final class ReadableKeys {
    *
    * @param requested 0 for the newest
    */
-  long revision(long requested) {
-    WireError refusal = RangeQuery.refuseRevision(requested, newest(), oldest());
-    if (refusal != null) {
-      throw refusal.exception();
+  long resolveRevision(long requested) {
+    WireError rejection = RangeQuery.checkRevision(requested, newestRevision(), oldestRevision());
+    if (rejection != null) {
+      throw rejection.exception();
     }
-    return requested > 0 ? requested : newest();
+    return requested > 0 ? requested : newestRevision();
   }
 
   /**
    * Returns the readable subranges of a range, in ascending order. The range must not be a single
    * key.
    */
-  List<KeyRange> within(KeyRange range) {
+  List<KeyRange> readableRanges(KeyRange range) {
     List<KeyRange> parts = new ArrayList<>();
     for (KeyRange readable : ranges) {
       byte[] from =
@@ -165,15 +165,15 @@ final class ReadableKeys {
   }
 
   /** Returns the readable subranges of a prefix, starting at {@code from}, inclusive. */
-  List<KeyRange> within(ByteString prefix, byte[] from) {
+  List<KeyRange> readableRanges(ByteString prefix, byte[] from) {
     KeyRange all = KeyRange.ofPrefix(prefix);
     boolean later = Arrays.compareUnsigned(from, all.from()) > 0;
-    return within(later ? new KeyRange(from, all.to(), false) : all);
+    return readableRanges(later ? new KeyRange(from, all.to(), false) : all);
   }
 
   long count(KeyRange range, long revision) {
     long count = 0;
-    for (KeyRange part : within(range)) {
+    for (KeyRange part : readableRanges(range)) {
       count += snapshot.count(part.from(), part.to(), revision);
     }
     return count;
@@ -218,7 +218,7 @@ final class ReadableKeys {
   }
 
   private boolean allows(Access access) {
-    Authorizer.LeaseKeys keys = (id, test) -> LeaseRows.allAttached(snapshot, id, test);
+    Authorizer.AttachedKeys keys = (id, test) -> LeaseRows.allAttached(snapshot, id, test);
     return Authorizer.check(view.auth(), caller, access, keys) == null;
   }
 }

@@ -11,13 +11,13 @@ import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import io.mooring.eventloop.Loop;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.registry.web.ApiCall;
 import io.mooring.registry.web.HttpTraffic;
-import io.mooring.service.inquiry.Inquiries;
+import io.mooring.service.inquiry.PeerQueries;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchingStream;
 import io.vertx.core.Future;
@@ -62,12 +62,12 @@ public final class ServiceWatchers {
    * Registers the peer query handler. It accepts any user, because the querying member filters the
    * results by that user's permissions.
    */
-  public void addTo(Inquiries inquiries) {
-    inquiries.answer(
+  public void addTo(PeerQueries inquiries) {
+    inquiries.register(
         TOPIC,
-        Need.USER,
+        Privilege.USER,
         (context, asked) ->
-            streams(
+            localWatchers(
                 context.loop(),
                 Namespace.of(asked.getString("namespace")),
                 asked.getString("service"),
@@ -80,9 +80,9 @@ public final class ServiceWatchers {
     return KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix));
   }
 
-  private Future<JsonObject> streams(
+  private Future<JsonObject> localWatchers(
       Loop caller, Namespace namespace, String service, List<KeyRange> keys) {
-    KeyRange controls = prefix(namespace.keys().control());
+    KeyRange controls = prefix(namespace.keys().overrides());
     List<Future<List<WatchingStream>>> parts = new ArrayList<>();
     for (WatchHub hub : hubs) {
       Promise<List<WatchingStream>> found = caller.promise();
@@ -98,7 +98,8 @@ public final class ServiceWatchers {
             done -> {
               List<WatchingStream> all =
                   parts.stream().flatMap(part -> part.result().stream()).toList();
-              List<HttpTraffic.Watcher> overHttp = overHttp(new ServiceName(namespace, service));
+              List<HttpTraffic.Watcher> overHttp =
+                  httpWatchers(new ServiceName(namespace, service));
               List<JsonObject> rows =
                   Stream.concat(
                           all.stream().map(stream -> row(stream, namespace, keys)),
@@ -117,12 +118,12 @@ public final class ServiceWatchers {
             });
   }
 
-  private List<HttpTraffic.Watcher> overHttp(ServiceName service) {
+  private List<HttpTraffic.Watcher> httpWatchers(ServiceName service) {
     return http.watchers().filter(watcher -> watcher.interest().includes().test(service)).toList();
   }
 
   private static JsonObject row(WatchingStream stream, Namespace namespace, List<KeyRange> keys) {
-    int start = namespace.keys().control().length();
+    int start = namespace.keys().overrides().length();
     List<String> registers =
         stream.others().stream()
             .map(range -> new String(range.from(), UTF_8).substring(start).split("/", 2)[0])
@@ -152,19 +153,23 @@ public final class ServiceWatchers {
   void addTo(ApiRoutes api, Console.Parts parts) {
     api.get(
         "watchers",
-        Need.USER,
+        Privilege.USER,
         call ->
-            parts.catalogue().reader(call.context()).compose(reader -> ask(call, parts, reader)));
+            parts
+                .catalogue()
+                .authenticateReader(call.context())
+                .compose(reader -> queryAllMembers(call, parts, reader)));
   }
 
-  private Future<JsonObject> ask(
-      ApiCall call, Console.Parts parts, CatalogueService.Reader reader) {
+  private Future<JsonObject> queryAllMembers(
+      ApiCall call, Console.Parts parts, CatalogueService.AuthorizedCaller reader) {
     ServiceName service = call.arguments().service();
     List<String> prefixes =
         sources.stream()
             .filter(
                 source ->
-                    source.isIn(service.namespace().keys()) && source.layout() != Layout.SKYDNS)
+                    source.isFollowedIn(service.namespace().keys())
+                        && source.layout() != Layout.SKYDNS)
             .map(service::prefixIn)
             .filter(text -> reader.mayRead(prefix(text)))
             .toList();
@@ -181,28 +186,28 @@ public final class ServiceWatchers {
             new JsonArray(prefixes));
     return parts
         .cluster()
-        .askAll(call.context(), reader.view().members(), TOPIC, question, TIMEOUT_NS)
+        .queryAllMembers(call.context(), reader.view().members(), TOPIC, question, TIMEOUT_NS)
         .map(
-            answers -> {
+            responses -> {
               JsonArray rows = new JsonArray();
-              for (JsonObject answer : answers.values()) {
-                answer
+              for (JsonObject response : responses.values()) {
+                response
                     .getJsonArray("watchers")
                     .forEach(
-                        row -> rows.add(visible((JsonObject) row, service.namespace(), reader)));
+                        row -> rows.add(redact((JsonObject) row, service.namespace(), reader)));
               }
               return JsonObject.of(
                   "watchers",
                   rows,
                   "total",
-                  answers.values().stream().mapToInt(it -> it.getInteger("total")).sum(),
+                  responses.values().stream().mapToInt(it -> it.getInteger("total")).sum(),
                   "silentMembers",
-                  reader.view().members().list().size() - answers.size());
+                  reader.view().members().list().size() - responses.size());
             });
   }
 
-  private static JsonObject visible(
-      JsonObject row, Namespace namespace, CatalogueService.Reader reader) {
+  private static JsonObject redact(
+      JsonObject row, Namespace namespace, CatalogueService.AuthorizedCaller reader) {
     List<Object> services =
         row.getJsonArray("services").stream()
             .filter(

@@ -21,18 +21,18 @@ final class UsageStream implements HttpReply.Pages {
   private static final int DEFAULT_LIMIT = 20;
   private static final long LOGIN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(15);
 
-  private final ReadableKeys.Source source;
+  private final ReadableKeys.Factory source;
   private final CallContext call;
   private final KeyUsage usage;
   private boolean ended;
 
-  private UsageStream(ReadableKeys.Source source, CallContext call, KeyUsage usage) {
+  private UsageStream(ReadableKeys.Factory source, CallContext call, KeyUsage usage) {
     this.source = source;
     this.call = call;
     this.usage = usage;
   }
 
-  static HttpReply open(ReadableKeys.Source source, ApiCall call) {
+  static HttpReply open(ReadableKeys.Factory source, ApiCall call) {
     int limit = (int) call.arguments().number("limit", 1, KeyUsage.MAX_LIMIT, DEFAULT_LIMIT);
     KeyUsage usage = new KeyUsage(call.arguments().bytes("prefix"), limit);
     call.exchange().reserve(KeyUsage.HEAP_BYTES);

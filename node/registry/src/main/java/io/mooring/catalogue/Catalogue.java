@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * <p>The apply thread only compares prefixes. Writes to other keys cause no allocation and no
  * wakeup, and the catalog thread exists only while there is work. When events are missing (the
  * queue was full, a Raft snapshot was installed, or a large delete did not list its keys), a {@link
- * Reload} reads the keys instead. Readers see the last published view in the meantime.
+ * Reloader} reads the keys instead. Readers see the last published view in the meantime.
  */
 public final class Catalogue implements CatalogueReader, EventSink, AutoCloseable {
 
@@ -56,7 +56,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   /**
    * The maximum number of revisions to process before publishing a view, even if more are queued.
    */
-  private static final int REVISIONS_PER_TURN = 1_000;
+  private static final int REVISIONS_PER_BATCH = 1_000;
 
   private static final int MAX_LARGE_DELETES = 16;
 
@@ -73,7 +73,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   /**
    * A reload may temporarily use 1/16 of the memory limit, in addition to the limit, to sort keys.
    */
-  private static final int SORTING_PART = 16;
+  private static final int SORT_MEMORY_DIVISOR = 16;
 
   /**
    * The catalog's configuration.
@@ -110,17 +110,17 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
 
   private final Queue<Work> queue = new ConcurrentLinkedQueue<>();
 
-  private final AtomicBoolean reloadWanted = new AtomicBoolean();
+  private final AtomicBoolean reloadRequested = new AtomicBoolean();
 
   /** The large deletes since the last reload, to which the next one attributes missing keys. */
-  private final Queue<Reload.LargeDelete> largeDeletes = new ConcurrentLinkedQueue<>();
+  private final Queue<Reloader.LargeDelete> largeDeletes = new ConcurrentLinkedQueue<>();
 
-  /** Whether {@link #turn} is scheduled or running. */
+  /** Whether {@link #processBatch} is scheduled or running. */
   private final AtomicBoolean busy = new AtomicBoolean();
 
   private final AtomicLong reloads = new AtomicLong();
   private volatile CatalogueView view = CatalogueView.NOT_LOADED;
-  private final Admissions admissions = new Admissions(this::view);
+  private final RegistrationAdmission admissions = new RegistrationAdmission(this::view);
 
   // Confined to the catalog thread.
   private final CatalogueIndex index;
@@ -128,7 +128,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private long reloadNs;
   private boolean refillDue;
   private final CoalescingTask nextRefill =
-      new CoalescingTask(this::afterRefillPause, this::refillSoon);
+      new CoalescingTask(this::afterRefillPause, this::requestRefill);
 
   /**
    * Creates a catalog that is idle until it is {@link #start started}.
@@ -152,7 +152,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     this.unixMs = unixMs;
     this.index =
         new CatalogueIndex(
-            sources, maxBytes, unixMs, key -> Reload.newestVersion(store.get(), key));
+            sources, maxBytes, unixMs, key -> Reloader.newestVersion(store.get(), key));
     this.thread = new ScheduledThreadPoolExecutor(1, task -> Threads.daemon(threadName, task));
     thread.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
     thread.allowCoreThreadTimeOut(true);
@@ -166,7 +166,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
    */
   public void start(Consumer<EventSink> subscribe) {
     // Request the load before subscribing, so that no view is built from the first events alone.
-    reloadWanted.set(true);
+    reloadRequested.set(true);
     subscribe.accept(this);
     wake();
   }
@@ -183,7 +183,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
    */
   public Future<CatalogueView> current(Loop caller) {
     // The order of these checks matters: work is dequeued only while busy is set.
-    if (queue.isEmpty() && !reloadWanted.get() && !busy.get()) {
+    if (queue.isEmpty() && !reloadRequested.get() && !busy.get()) {
       return Future.succeededFuture(view);
     }
     Promise<CatalogueView> promise = caller.promise();
@@ -216,7 +216,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   }
 
   /** Returns the admission control for registrations. Thread-safe. */
-  public Admissions admissions() {
+  public RegistrationAdmission admissions() {
     return admissions;
   }
 
@@ -255,12 +255,12 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       if (sources.ranges().stream().anyMatch(unlisted::overlaps)) {
         if (largeDeletes.size() < MAX_LARGE_DELETES) {
           Deletion deletion = new Deletion(batch.view().revision(), batch.unlistedCause());
-          largeDeletes.add(new Reload.LargeDelete(batch.fromRevision(), deletion));
+          largeDeletes.add(new Reloader.LargeDelete(batch.fromRevision(), deletion));
         }
-        reloadSoon();
+        requestReload();
       }
     } else if (batch.fromRevision() + revisions.size() < batch.view().revision()) {
-      reloadSoon(); // a Raft snapshot was installed
+      requestReload(); // a Raft snapshot was installed
     } else {
       for (int i = 0; i < revisions.size(); i++) {
         offer(revisions.get(i));
@@ -278,7 +278,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       if (sources.of(event.key()) != null) {
         bytes += event.sizeBytes();
         if (!queueMemory.requestCapacity(bytes)) {
-          reloadSoon();
+          requestReload();
           return;
         }
         followed = followed == null ? new ArrayList<>(2) : followed;
@@ -298,14 +298,14 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     return false;
   }
 
-  private void reloadSoon() {
-    reloadWanted.set(true);
+  private void requestReload() {
+    reloadRequested.set(true);
     wake();
   }
 
   private void wake() {
     if (!busy.get() && busy.compareAndSet(false, true)) {
-      schedule(this::turn, 0);
+      schedule(this::processBatch, 0);
     }
   }
 
@@ -319,17 +319,17 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
 
   // On the catalog thread.
 
-  private void turn() {
-    // Dequeue before reading reloadWanted, so that the reload covers any gap in these events.
+  private void processBatch() {
+    // Dequeue before reading reloadRequested, so that the reload covers any gap in these events.
     List<Work> taken = new ArrayList<>();
-    for (Work next; taken.size() < REVISIONS_PER_TURN && (next = queue.poll()) != null; ) {
+    for (Work next; taken.size() < REVISIONS_PER_BATCH && (next = queue.poll()) != null; ) {
       taken.add(next);
       queueMemory.release(next instanceof Events events ? events.bytes() : 0);
     }
     try {
       update(taken);
     } catch (RuntimeException | Error e) {
-      retry(taken, e);
+      scheduleRecovery(taken, e);
       return;
     }
     for (Work work : taken) {
@@ -338,7 +338,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       }
     }
     busy.set(false);
-    if (!queue.isEmpty() || reloadWanted.get()) {
+    if (!queue.isEmpty() || reloadRequested.get()) {
       wake();
     }
   }
@@ -349,7 +349,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
         departureLog().addAll(copied.departures());
       }
     }
-    boolean reloading = reloadWanted.getAndSet(false);
+    boolean reloading = reloadRequested.getAndSet(false);
     boolean changed = reloading;
     if (reloading) {
       reload();
@@ -364,7 +364,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     boolean refilling = refillDue && index.isIncomplete();
     refillDue = false;
     if (refilling) {
-      timed(Reload::refill);
+      runTimedReload(Reloader::refill);
     } else if (changed && index.isIncomplete()) {
       nextRefill.schedule(); // memory may be free again, or the omitted keys may be gone
     }
@@ -372,7 +372,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       publish();
     }
     if (reloading || refilling) {
-      findLapsedChecks();
+      queueExpiredChecks();
     }
   }
 
@@ -380,7 +380,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
    * Queues the instances whose TTL checks have expired. An expiry is normally detected from the
    * delete event of the check's key, which a reload does not see.
    */
-  private void findLapsedChecks() {
+  private void queueExpiredChecks() {
     View stored = store.get();
     for (Service service : view.servicesAndNodes()) {
       for (Instance instance : service.allInstances()) {
@@ -395,16 +395,21 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
 
   private void reload() {
     revision = store.get().revision();
-    timed(view.loaded() ? Reload::catchUp : Reload::load);
+    runTimedReload(view.loaded() ? Reloader::catchUp : Reloader::load);
     largeDeletes.removeIf(delete -> delete.deletion().revision() <= revision);
     reloads.incrementAndGet();
   }
 
-  private void timed(Consumer<Reload> work) {
+  private void runTimedReload(Consumer<Reloader> work) {
     long startNs = System.nanoTime();
     work.accept(
-        new Reload(
-            index, store, thread::isShutdown, revision, maxBytes / SORTING_PART, largeDeletes));
+        new Reloader(
+            index,
+            store,
+            thread::isShutdown,
+            revision,
+            maxBytes / SORT_MEMORY_DIVISOR,
+            largeDeletes));
     reloadNs = System.nanoTime() - startNs;
   }
 
@@ -421,7 +426,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     schedule(task, Math.max(RETRY_NS, REFILL_PAUSE_FACTOR * reloadNs));
   }
 
-  private void refillSoon() {
+  private void requestRefill() {
     refillDue = true;
     wake();
   }
@@ -448,7 +453,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
    * Schedules a reload after a failure. The member can serve without its catalog, so no failure
    * here is fatal.
    */
-  private void retry(List<Work> taken, Throwable cause) {
+  private void scheduleRecovery(List<Work> taken, Throwable cause) {
     // Installing a Raft snapshot closes the engine, even in the middle of a reload.
     boolean replaced =
         cause instanceof EngineException fault && fault.kind() == EngineException.Kind.CLOSED;
@@ -456,8 +461,8 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       LOG.error("the service catalog failed; reloading it", cause);
     }
     taken.stream().filter(Waiter.class::isInstance).forEach(queue::add);
-    reloadWanted.set(true);
-    schedule(this::turn, replaced ? RETRY_NS / 50 : RETRY_NS);
+    reloadRequested.set(true);
+    schedule(this::processBatch, replaced ? RETRY_NS / 50 : RETRY_NS);
   }
 
   /**

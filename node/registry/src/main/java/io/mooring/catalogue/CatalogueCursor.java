@@ -8,24 +8,24 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer's position in the catalog's {@link History}. The cursor buffers no changes, so a
+ * A consumer's position in the catalog's {@link ChangeHistory}. The cursor buffers no changes, so a
  * lagging consumer costs no memory.
  *
- * <p>The consumer, a {@link Follower}, receives every change after its position, exactly once and
- * in order. If the cursor has no position yet, or the history no longer reaches back to it, the
- * consumer instead receives one {@link Follower#reset reset} with the full state. Differences found
- * by a reload are delivered as ordinary changes, so a consumer can miss only a state that came and
- * went in the meantime.
+ * <p>The consumer, a {@link ChangeConsumer}, receives every change after its position, exactly once
+ * and in order. If the cursor has no position yet, or the history no longer reaches back to it, the
+ * consumer instead receives one {@link ChangeConsumer#reset reset} with the full state. Differences
+ * found by a reload are delivered as ordinary changes, so a consumer can miss only a state that
+ * came and went in the meantime.
  *
  * <p>The consumer decides when to {@link #deliver catch up}: on demand, or when it is {@linkplain
  * #onChange notified}. Confined to the consumer's thread.
  */
 public final class CatalogueCursor {
 
-  private static final long NO_PLACE = -1;
+  private static final long UNPOSITIONED = -1;
 
   /** A consumer that maintains state derived from the catalog. */
-  public interface Follower {
+  public interface ChangeConsumer {
 
     /** Rebuilds all derived state from a view. Subsequent changes are those after that view. */
     void reset(CatalogueView view);
@@ -40,10 +40,10 @@ public final class CatalogueCursor {
   }
 
   private final CatalogueReader catalogue;
-  private final Function<CatalogueView, History> historyOf;
+  private final Function<CatalogueView, ChangeHistory> historyOf;
 
   /** The sequence number of the next change to deliver. */
-  private long next = NO_PLACE;
+  private long next = UNPOSITIONED;
 
   private volatile boolean paused;
 
@@ -52,7 +52,8 @@ public final class CatalogueCursor {
     this(catalogue, CatalogueView::history);
   }
 
-  private CatalogueCursor(CatalogueReader catalogue, Function<CatalogueView, History> historyOf) {
+  private CatalogueCursor(
+      CatalogueReader catalogue, Function<CatalogueView, ChangeHistory> historyOf) {
     this.catalogue = catalogue;
     this.historyOf = historyOf;
   }
@@ -65,7 +66,7 @@ public final class CatalogueCursor {
   // Catching up.
 
   /** Delivers the pending changes in the catalog's latest view, and returns that view. */
-  public CatalogueView deliver(Follower follower) {
+  public CatalogueView deliver(ChangeConsumer follower) {
     CatalogueView view = catalogue.view();
     deliver(view, follower);
     return view;
@@ -75,11 +76,11 @@ public final class CatalogueCursor {
    * Delivers the pending changes in a view. Does nothing if the view is not loaded or is behind the
    * cursor.
    */
-  public void deliver(CatalogueView view, Follower follower) {
+  public void deliver(CatalogueView view, ChangeConsumer follower) {
     if (!view.loaded()) {
       return;
     }
-    History history = historyOf.apply(view);
+    ChangeHistory history = historyOf.apply(view);
     if (next < history.start()) {
       next = history.end();
       follower.reset(view);
@@ -92,13 +93,13 @@ public final class CatalogueCursor {
   }
 
   /** Returns whether all changes in a view have been delivered. */
-  public boolean isAt(CatalogueView view) {
+  public boolean isCaughtUp(CatalogueView view) {
     return !view.loaded() || next >= historyOf.apply(view).end();
   }
 
   /** Moves to the end of a view without delivering anything. */
   public void skipTo(CatalogueView view) {
-    next = view.loaded() ? historyOf.apply(view).end() : NO_PLACE;
+    next = view.loaded() ? historyOf.apply(view).end() : UNPOSITIONED;
   }
 
   /**
@@ -129,7 +130,7 @@ public final class CatalogueCursor {
 
   /** Discards the position, so that the next delivery is a reset. */
   public void rewind() {
-    next = NO_PLACE;
+    next = UNPOSITIONED;
   }
 
   // Notifications.
@@ -138,10 +139,10 @@ public final class CatalogueCursor {
    * Runs a task on an event loop after each new view, for the lifetime of the catalog. Views that
    * are published before the task starts are coalesced into one run.
    *
-   * @param gatherNs how long to delay each run in order to coalesce more views; 0 for no delay
+   * @param coalesceNs how long to delay each run in order to coalesce more views; 0 for no delay
    */
-  public void onChange(Loop loop, long gatherNs, Runnable task) {
-    catalogue.addListener(new WakeUp(loop, gatherNs, null, task));
+  public void onChange(Loop loop, long coalesceNs, Runnable task) {
+    catalogue.addListener(new Notifier(loop, coalesceNs, null, task));
   }
 
   /**
@@ -152,7 +153,7 @@ public final class CatalogueCursor {
    *     loop
    */
   public void onRelevantChange(Loop loop, Predicate<Change> relevant, Runnable task) {
-    catalogue.addListener(new WakeUp(loop, 0, relevant, task));
+    catalogue.addListener(new Notifier(loop, 0, relevant, task));
   }
 
   /** Suspends notifications, for a consumer that currently does not need changes. */
@@ -169,7 +170,7 @@ public final class CatalogueCursor {
   }
 
   /** The catalog listener that schedules the consumer's task. Runs on the catalog thread. */
-  private final class WakeUp implements Runnable, Follower {
+  private final class Notifier implements Runnable, ChangeConsumer {
     private final @Nullable Predicate<Change> relevant;
     private final CoalescingTask task;
 
@@ -178,10 +179,10 @@ public final class CatalogueCursor {
 
     private boolean foundRelevant;
 
-    WakeUp(Loop loop, long gatherNs, @Nullable Predicate<Change> relevant, Runnable task) {
+    Notifier(Loop loop, long coalesceNs, @Nullable Predicate<Change> relevant, Runnable task) {
       this.relevant = relevant;
-      Executor afterGathering = run -> loop.execute(() -> loop.timer(gatherNs, run));
-      this.task = new CoalescingTask(gatherNs == 0 ? loop::execute : afterGathering, task);
+      Executor afterGathering = run -> loop.execute(() -> loop.timer(coalesceNs, run));
+      this.task = new CoalescingTask(coalesceNs == 0 ? loop::execute : afterGathering, task);
     }
 
     @Override

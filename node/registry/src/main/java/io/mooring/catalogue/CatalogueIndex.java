@@ -8,7 +8,7 @@ import io.mooring.api.storage.tree.TreeEditor;
 import io.mooring.api.storage.tree.TreeReader;
 import io.mooring.apply.DeleteCause;
 import io.mooring.base.Limits;
-import io.mooring.catalogue.Instance.Registration;
+import io.mooring.catalogue.Instance.Decoded;
 import io.mooring.client.internal.InstanceRecord;
 import io.mooring.config.catalogue.Source;
 import java.util.ArrayList;
@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * keys nor orphaned overrides can displace an instance:
  *
  * <pre>
- *  instances and their overrides, see {@link Shares}   pool 23/32, reserve 4/32
- *  change history                                      2/32
- *  departure log                                       1/32
- *  orphaned overrides, skipped keys                    1/64 each
- *  vanished services and node history                  1/32 together
+ *  instances and their overrides, see {@link NamespaceShares}  pool 23/32, reserve 4/32
+ *  change history                                              2/32
+ *  departure log                                               1/32
+ *  orphaned overrides, skipped keys                            1/64 each
+ *  vanished services and node history                          1/32 together
  * </pre>
  *
  * <p>A single namespace can use the pool plus half of the reserve, which is 25/32 of the limit.
@@ -45,14 +45,14 @@ public final class CatalogueIndex {
   private final Sources sources;
   private final LongSupplier unixMs;
   private final Function<byte[], @Nullable Version> store;
-  private final Shares shares;
-  private final ControlTable controls;
-  private final KeyTable<Skipped> skipped;
-  private final History.Writer history;
-  private final History.Writer nodeHistory;
+  private final NamespaceShares shares;
+  private final OverrideTable overrides;
+  private final KeyTable<SkippedKey> skipped;
+  private final ChangeHistory.Writer history;
+  private final ChangeHistory.Writer nodeHistory;
   private final Map<ServiceName, ServiceEditor> edited = new HashMap<>();
   private final ReconcileQueue reconcileQueue = new ReconcileQueue();
-  private final Departures departures;
+  private final VanishedServices departures;
   private final DepartureLog departureLog;
 
   /**
@@ -84,13 +84,13 @@ public final class CatalogueIndex {
     this.sources = sources;
     this.unixMs = unixMs;
     this.store = store;
-    this.shares = new Shares(23 * part, 4 * part);
-    this.history = new History.Writer(2 * part);
-    this.controls = new ControlTable(part / 2);
+    this.shares = new NamespaceShares(23 * part, 4 * part);
+    this.history = new ChangeHistory.Writer(2 * part);
+    this.overrides = new OverrideTable(part / 2);
     this.skipped = new KeyTable<>(part / 2, entry -> entry.reason().length());
-    this.departures = new Departures(part - part / 4);
+    this.departures = new VanishedServices(part - part / 4);
     this.departureLog = new DepartureLog(part, unixMs);
-    this.nodeHistory = new History.Writer(part / 4);
+    this.nodeHistory = new ChangeHistory.Writer(part / 4);
   }
 
   /** Applies a put. The caller must not modify {@code key} afterward. */
@@ -116,17 +116,17 @@ public final class CatalogueIndex {
       }
       String text = new String(value, UTF_8);
       if (source.equals(Source.CONTROL)) {
-        Control control = Decoders.control(service, key, text, modRevision);
+        InstanceOverride control = Decoders.control(service, key, text, modRevision);
         checkSize(control.sizeBytes());
-        setControl(service, key, control, revision);
+        setOverride(service, key, control, revision);
       } else {
-        Registration found = Decoders.instance(source, key, text);
+        Decoded found = Decoders.instance(source, key, text);
         Instance instance =
             found == null ? null : new Instance(key, source, leaseId, modRevision, found);
         checkSize(instance == null ? 0 : instance.sizeBytes());
         setInstance(service, key, instance, revision, null);
         Instance listed = instance(service, key);
-        if (listed != null && (listed.control() != null || InstanceRecord.mayBeOverridden(text))) {
+        if (listed != null && (listed.override() != null || InstanceRecord.mayBeOverridden(text))) {
           reconcileQueue.add(new InstanceName(service, listed.id()));
         }
       }
@@ -134,7 +134,7 @@ public final class CatalogueIndex {
     } catch (MalformedException e) {
       delete(key, revision);
       // Skipped keys that exceed their memory limit are not listed. This never affects instances.
-      boolean unused = skipped.put(key, new Skipped(source, modRevision, e.reason()));
+      boolean unused = skipped.put(key, new SkippedKey(source, modRevision, e.reason()));
     }
   }
 
@@ -161,7 +161,7 @@ public final class CatalogueIndex {
       return;
     }
     if (source.equals(Source.ALIVE)) {
-      InstanceName owner = KeyNames.ownerOfAlive(sources.namespaceOf(key), key);
+      InstanceName owner = KeyNames.ownerOfAliveKey(sources.namespaceOf(key), key);
       if (owner != null && hasChecks(owner)) {
         reconcileQueue.add(owner);
       }
@@ -170,7 +170,7 @@ public final class CatalogueIndex {
     skipped.remove(key);
     ServiceName service = serviceOf(source, key);
     if (service != null && source.equals(Source.CONTROL)) {
-      setControl(service, key, null, revision);
+      setOverride(service, key, null, revision);
     } else if (service != null) {
       setInstance(service, key, null, revision, deletion);
     }
@@ -191,22 +191,22 @@ public final class CatalogueIndex {
   }
 
   /** Returns whether this version of a key has already been decoded, or needs no decoding. */
-  boolean has(byte[] key, long modRevision) {
+  boolean isUpToDate(byte[] key, long modRevision) {
     Source source = sources.of(key);
     if (source == null || source.equals(Source.ALIVE)) {
       return true;
     }
     ServiceName service = serviceOf(source, key);
     Instance instance = service == null ? null : instance(service, key);
-    Control control = controls.get(key);
-    Skipped entry = skipped.get(key);
+    InstanceOverride control = overrides.get(key);
+    SkippedKey entry = skipped.get(key);
     return (instance != null && instance.modRevision() == modRevision)
         || (control != null && control.modRevision() == modRevision)
         || (entry != null && entry.modRevision() == modRevision);
   }
 
   /** Returns whether a key could contain an instance, but the index has no instance for it. */
-  boolean lacksInstance(byte[] key) {
+  boolean isMissingInstance(byte[] key) {
     Source source = sources.of(key);
     if (source == null || source.equals(Source.ALIVE) || source.equals(Source.CONTROL)) {
       return false;
@@ -229,7 +229,7 @@ public final class CatalogueIndex {
       }
     }
     edited.values().forEach(editor -> addKeys(editor.instances(), keys));
-    addKeys(controls.values(), keys);
+    addKeys(overrides.values(), keys);
     addKeys(skipped.values(), keys);
     return keys;
   }
@@ -245,7 +245,7 @@ public final class CatalogueIndex {
     return !shares.incomplete().isEmpty();
   }
 
-  Shares shares() {
+  NamespaceShares shares() {
     return shares;
   }
 
@@ -279,40 +279,40 @@ public final class CatalogueIndex {
       long revision,
       @Nullable Deletion deletion) {
     Instance before = instance(service, key);
-    Instance after = next == null ? null : next.with(controlOf(service, next));
+    Instance after = next == null ? null : next.withOverride(overrideOf(service, next));
     if (after != null && !fits(service, before, after)) {
       shares.markIncomplete(service.namespace());
       after = null; // drop the old version too: its address would be stale
     }
     replace(service, before, after, revision, deletion);
 
-    Control controlBefore = before == null ? null : before.control();
-    Control controlAfter = after == null ? null : after.control();
+    InstanceOverride controlBefore = before == null ? null : before.override();
+    InstanceOverride controlAfter = after == null ? null : after.override();
     if (controlBefore != null) {
-      controls.put(controlBefore, withId(controlBefore.name()).isEmpty());
+      overrides.put(controlBefore, withId(controlBefore.name()).isEmpty());
     }
     if (controlAfter != null) {
-      controls.put(controlAfter, false);
+      overrides.put(controlAfter, false);
     }
   }
 
   private boolean fits(ServiceName service, @Nullable Instance before, Instance after) {
     long bytes = growthBytes(service, before, after);
-    if (shares.fits(service.namespace(), bytes, Shares.Growth.ARRIVAL)) {
+    if (shares.fits(service.namespace(), bytes, NamespaceShares.Growth.ARRIVAL)) {
       return true;
     }
     // A move between the serving and standby keys puts the new key before it deletes the old one.
     boolean isListed = before != null || !withId(new InstanceName(service, after.id())).isEmpty();
-    return isListed && shares.fits(service.namespace(), bytes, Shares.Growth.CHANGE);
+    return isListed && shares.fits(service.namespace(), bytes, NamespaceShares.Growth.CHANGE);
   }
 
-  private @Nullable Control controlOf(ServiceName service, Instance instance) {
-    if (controls.isEmpty()) {
+  private @Nullable InstanceOverride overrideOf(ServiceName service, Instance instance) {
+    if (overrides.isEmpty()) {
       return null;
     }
-    byte[] key = ControlTable.keyOf(new InstanceName(service, instance.id()));
-    Control held = controls.get(key);
-    if (held != null || !controls.evictedIn().contains(service.namespace())) {
+    byte[] key = OverrideTable.keyOf(new InstanceName(service, instance.id()));
+    InstanceOverride held = overrides.get(key);
+    if (held != null || !overrides.evictedIn().contains(service.namespace())) {
       return held;
     }
     // The stored version may be ahead of the events applied so far. Later events converge on the
@@ -322,8 +322,8 @@ public final class CatalogueIndex {
       return null;
     }
     try {
-      String value = new String(Reload.valueOf(stored), UTF_8);
-      Control evicted = Decoders.control(service, key, value, stored.modRevision());
+      String value = new String(Reloader.valueOf(stored), UTF_8);
+      InstanceOverride evicted = Decoders.control(service, key, value, stored.modRevision());
       checkSize(evicted.sizeBytes());
       return evicted;
     } catch (MalformedException e) {
@@ -335,21 +335,22 @@ public final class CatalogueIndex {
    * Sets or removes an override. Its drain and weight always apply, even if the namespace's share
    * is used up.
    */
-  private void setControl(ServiceName service, byte[] key, @Nullable Control next, long revision) {
+  private void setOverride(
+      ServiceName service, byte[] key, @Nullable InstanceOverride next, long revision) {
     InstanceName name = new InstanceName(service, KeyNames.lastSegment(key));
     List<Instance> instances = withId(name);
-    Control control = next;
+    InstanceOverride control = next;
     if (control == null) {
-      controls.remove(name);
+      overrides.remove(name);
     } else {
       long bytes = (long) instances.size() * control.sizeBytes();
-      if (!shares.fits(service.namespace(), bytes, Shares.Growth.CHANGE)) {
-        control = control.withoutTexts();
+      if (!shares.fits(service.namespace(), bytes, NamespaceShares.Growth.CHANGE)) {
+        control = control.withoutAnnotations();
       }
-      controls.put(control, instances.isEmpty());
+      overrides.put(control, instances.isEmpty());
     }
     for (Instance instance : instances) {
-      replace(service, instance, instance.with(control), revision, null);
+      replace(service, instance, instance.withOverride(control), revision, null);
       reconcileQueue.add(name);
     }
   }
@@ -401,7 +402,7 @@ public final class CatalogueIndex {
         nodeHistory.add(change);
       } else {
         addToHistory(change, deletion);
-        departures.note(change, editor.instances().size() == 0);
+        departures.record(change, editor.instances().size() == 0);
       }
     }
   }
@@ -443,7 +444,7 @@ public final class CatalogueIndex {
     if (instance == null) {
       return 0;
     }
-    Control control = instance.control();
+    InstanceOverride control = instance.override();
     return serviceBytes + instance.sizeBytes() + (control == null ? 0 : control.sizeBytes());
   }
 
@@ -453,9 +454,9 @@ public final class CatalogueIndex {
    */
   void beginReload(long revision) {
     shares.beginRefill();
-    controls.beginReload();
-    history.missedUpTo(revision);
-    nodeHistory.missedUpTo(revision);
+    overrides.beginReload();
+    history.markIncompleteUpTo(revision);
+    nodeHistory.markIncompleteUpTo(revision);
   }
 
   /** Returns an immutable view of all puts and deletes so far. */
@@ -484,14 +485,14 @@ public final class CatalogueIndex {
             services.freeze(),
             spellings.freeze(),
             departures.publish(),
-            controls.publish(),
-            controls.evictedIn(),
+            overrides.publish(),
+            overrides.evictedIn(),
             skipped.publish(),
             history.publish(),
             new Nodes(nodes.freeze(), nodeHistory.publish(), nodesRevision),
             instanceCount,
             shares.usedBytes()
-                + controls.orphanBytes()
+                + overrides.orphanBytes()
                 + skipped.bytes()
                 + history.bytes()
                 + nodeHistory.bytes()
@@ -503,7 +504,7 @@ public final class CatalogueIndex {
 
   private static void updateSpelling(
       TreeEditor<ServiceName> spellings, ServiceName name, boolean exists) {
-    if (name.equals(name.folded())) {
+    if (name.equals(name.toLowerCase())) {
       return;
     }
     if (exists) {

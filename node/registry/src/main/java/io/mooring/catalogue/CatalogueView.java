@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  *     ServiceName#spellingKey}
  * @param vanished the final departure from each service that recently lost its last instance, by
  *     {@link ServiceName#key}
- * @param controls the overrides, by store key: all that have an instance, plus the newest orphaned
+ * @param overrides the overrides, by store key: all that have an instance, plus the newest orphaned
  *     ones
- * @param evictedControlsIn the namespaces in which the store may contain additional overrides
+ * @param evictedOverridesIn the namespaces in which the store may contain additional overrides
  * @param skipped the keys that could not be decoded, by store key
  * @param history recent instance changes
  * @param nodes the nodes, which are excluded from all other components except for memory accounting
@@ -41,14 +41,14 @@ public record CatalogueView(
     PersistentTree<Service> services,
     PersistentTree<ServiceName> spellings,
     PersistentTree<Change> vanished,
-    PersistentTree<Control> controls,
-    NamespaceSet evictedControlsIn,
-    PersistentTree<Skipped> skipped,
-    History history,
+    PersistentTree<InstanceOverride> overrides,
+    NamespaceSet evictedOverridesIn,
+    PersistentTree<SkippedKey> skipped,
+    ChangeHistory history,
     Nodes nodes,
     long instanceCount,
     long bytes,
-    Shares.Snapshot shares) {
+    NamespaceShares.Snapshot shares) {
 
   /** The view before the initial load. */
   public static final CatalogueView NOT_LOADED =
@@ -61,11 +61,11 @@ public record CatalogueView(
           PersistentTree.empty(),
           NamespaceSet.EMPTY,
           PersistentTree.empty(),
-          History.EMPTY,
+          ChangeHistory.EMPTY,
           Nodes.NONE,
           0,
           0,
-          Shares.Snapshot.UNLIMITED);
+          NamespaceShares.Snapshot.UNLIMITED);
 
   /** Returns whether any namespace {@linkplain #isIncomplete is incomplete}. */
   public boolean incomplete() {
@@ -81,21 +81,21 @@ public record CatalogueView(
   }
 
   /** Returns the namespaces that have overrides. */
-  public Set<Namespace> namespacesWithControls() {
-    Set<Namespace> namespaces = new HashSet<>(evictedControlsIn.named());
-    TreeValues.of(controls::cursor)
+  public Set<Namespace> namespacesWithOverrides() {
+    Set<Namespace> namespaces = new HashSet<>(evictedOverridesIn.named());
+    TreeValues.of(overrides::cursor)
         .forEach(control -> namespaces.add(control.service().namespace()));
     return namespaces;
   }
 
   /** Returns the services whose names equal {@code name} ignoring case, sorted by name. */
-  public List<Service> servicesInAnyCase(ServiceName name) {
+  public List<Service> servicesIgnoringCase(ServiceName name) {
     List<Service> found = new ArrayList<>(1);
     KeyRange keys = name.spellingKeys();
     for (ServiceName spelling : TreeValues.of(() -> spellings.cursor(keys.from(), keys.to()))) {
       addIfPresent(spelling, found);
     }
-    addIfPresent(name.folded(), found);
+    addIfPresent(name.toLowerCase(), found);
     found.sort(Comparator.comparing(service -> service.fullName().key(), Arrays::compareUnsigned));
     return found;
   }
@@ -127,11 +127,11 @@ public record CatalogueView(
 
   /** Returns the services of a namespace, sorted by name. */
   public Iterable<Service> servicesOf(Namespace namespace) {
-    return TreeValues.of(() -> servicesIn(namespace));
+    return TreeValues.of(() -> serviceCursor(namespace));
   }
 
   /** Like {@link #servicesOf}, but returns a cursor, for callers that paginate by tree key. */
-  public TreeCursor<Service> servicesIn(Namespace namespace) {
+  public TreeCursor<Service> serviceCursor(Namespace namespace) {
     KeyRange names = ServiceName.keysOf(namespace);
     return services.cursor(names.from(), names.to());
   }

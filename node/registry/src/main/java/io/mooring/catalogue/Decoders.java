@@ -1,16 +1,16 @@
 package io.mooring.catalogue;
 
-import static io.mooring.catalogue.FrameworkFields.atLeast;
+import static io.mooring.catalogue.FrameworkFields.intAtLeast;
 import static io.mooring.catalogue.FrameworkFields.required;
 import static io.mooring.catalogue.Instance.DEFAULT_WEIGHT;
 import static io.mooring.client.internal.JsonFields.field;
 import static io.mooring.client.internal.JsonFields.strings;
 import static io.mooring.client.internal.JsonFields.text;
 
-import io.mooring.catalogue.Instance.Registration;
-import io.mooring.client.internal.ControlValue;
+import io.mooring.catalogue.Instance.Decoded;
 import io.mooring.client.internal.InstanceRecord;
 import io.mooring.client.internal.JsonText;
+import io.mooring.client.internal.OverrideValue;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import io.vertx.core.json.DecodeException;
@@ -37,11 +37,11 @@ final class Decoders {
    * Decodes an instance. Returns null if the value is well-formed but does not describe an
    * instance.
    */
-  static @Nullable Registration instance(Source source, byte[] key, String value)
+  static @Nullable Decoded instance(Source source, byte[] key, String value)
       throws MalformedException {
-    Registration found =
+    Decoded found =
         switch (source.layout()) {
-          case MOORING -> underServices(object(value), isStandby(source));
+          case MOORING -> decodeSharedLayout(object(value), isStandby(source));
           case KRATOS -> kratos(Layout.KRATOS, InstanceRecord.of(object(value), true));
           case GO_MICRO -> goMicro(object(value));
           case KITEX, HERTZ -> kitex(source.layout(), object(value));
@@ -64,11 +64,11 @@ final class Decoders {
    * Decodes a value in the Java client's directories. Four frameworks write to {@code /services/},
    * and are distinguished by their fields.
    */
-  private static Registration underServices(JsonObject json, boolean standby)
+  private static Decoded decodeSharedLayout(JsonObject json, boolean standby)
       throws MalformedException {
     InstanceRecord record = InstanceRecord.of(json, !standby);
     if (record.hasClientLayout()) {
-      return kratos(Layout.MOORING, record).withOwnFields(record);
+      return kratos(Layout.MOORING, record).withChecksAndOrigin(record);
     }
     if (record.hasEndpoints()) {
       return kratos(Layout.KRATOS, record);
@@ -82,8 +82,7 @@ final class Decoders {
     throw new MalformedException("the value has neither \"endpoints\" nor \"Addr\"");
   }
 
-  private static Registration kratos(Layout layout, InstanceRecord record)
-      throws MalformedException {
+  private static Decoded kratos(Layout layout, InstanceRecord record) throws MalformedException {
     if (!record.hasEndpoints()) {
       throw new MalformedException("the value has no \"endpoints\"");
     }
@@ -94,7 +93,7 @@ final class Decoders {
     return weighted(layout, urls, record.version(), record.metadata(), Status.of(record.status()));
   }
 
-  private static Registration grpc(InstanceRecord record) throws MalformedException {
+  private static Decoded grpc(InstanceRecord record) throws MalformedException {
     if (record.address().isEmpty()) {
       throw new MalformedException("the value has no \"Addr\"");
     }
@@ -102,7 +101,7 @@ final class Decoders {
     return weighted(Layout.GRPC, urls, "", record.metadata(), Status.of(record.status()));
   }
 
-  private static Registration goZero(String value) {
+  private static Decoded goZero(String value) {
     return weighted(Layout.GO_ZERO, List.of(url("grpc", value.strip())), "", Map.of(), Status.UP);
   }
 
@@ -110,7 +109,7 @@ final class Decoders {
    * Each go-micro key contains one node. Its {@code endpoints} field describes RPC methods, not
    * addresses.
    */
-  private static Registration goMicro(JsonObject json) throws MalformedException {
+  private static Decoded goMicro(JsonObject json) throws MalformedException {
     if (!(field(json, "nodes") instanceof JsonArray nodes
         && !nodes.isEmpty()
         && nodes.getValue(0) instanceof JsonObject node)) {
@@ -119,26 +118,26 @@ final class Decoders {
     Map<String, String> metadata = strings(json, "metadata");
     metadata.putAll(strings(node, "metadata"));
     // Early versions store only the host in "address".
-    int port = atLeast(1, field(node, "port"), 0);
+    int port = intAtLeast(1, field(node, "port"), 0);
     String address = required(node, "address");
     List<String> urls = List.of(port == 0 ? address : new Endpoint("", address, port).address());
     return weighted(Layout.GO_MICRO, urls, text(json, "version"), metadata, Status.UP);
   }
 
-  private static Registration kitex(Layout layout, JsonObject json) throws MalformedException {
+  private static Decoded kitex(Layout layout, JsonObject json) throws MalformedException {
     String address = required(json, "address");
-    return new Registration(
+    return new Decoded(
         layout,
         List.of(layout == Layout.HERTZ ? url("http", address) : address),
         "",
         strings(json, "tags"),
-        atLeast(1, field(json, "weight"), KITEX_WEIGHT),
+        intAtLeast(1, field(json, "weight"), KITEX_WEIGHT),
         0,
         Status.UP);
   }
 
   /** Returns null for text-only records and mail server records, which are not instances. */
-  private static @Nullable Registration skyDns(JsonObject json) throws MalformedException {
+  private static @Nullable Decoded skyDns(JsonObject json) throws MalformedException {
     if (Boolean.TRUE.equals(field(json, "mail"))
         || (text(json, "host").isEmpty() && !text(json, "text").isEmpty())) {
       return null;
@@ -149,36 +148,36 @@ final class Decoders {
         metadata.put(name, String.valueOf(field(json, name)));
       }
     }
-    return new Registration(
+    return new Decoded(
         Layout.SKYDNS,
         List.of(FrameworkFields.hostAndPort(json).address()),
         "",
         metadata,
-        atLeast(1, field(json, "weight"), DEFAULT_WEIGHT),
-        Math.min(Character.MAX_VALUE, atLeast(1, field(json, "priority"), SKYDNS_PRIORITY)),
+        intAtLeast(1, field(json, "weight"), DEFAULT_WEIGHT),
+        Math.min(Character.MAX_VALUE, intAtLeast(1, field(json, "priority"), SKYDNS_PRIORITY)),
         Status.UP);
   }
 
-  static Control control(ServiceName service, byte[] key, String value, long modRevision)
+  static InstanceOverride control(ServiceName service, byte[] key, String value, long modRevision)
       throws MalformedException {
     try {
-      ControlValue it = ControlValue.parse(value);
+      OverrideValue it = OverrideValue.parse(value);
       String id = KeyNames.lastSegment(key);
-      return new Control(
+      return new InstanceOverride(
           service, id, it.drain(), it.weight(), it.by(), it.reason(), it.time(), modRevision);
     } catch (IllegalArgumentException e) {
       throw new MalformedException(String.valueOf(e.getMessage()));
     }
   }
 
-  private static Registration weighted(
+  private static Decoded weighted(
       Layout layout,
       List<String> urls,
       String version,
       Map<String, String> metadata,
       Status status) {
-    int weight = atLeast(1, metadata.get("weight"), DEFAULT_WEIGHT);
-    return new Registration(layout, urls, version, metadata, weight, 0, status);
+    int weight = intAtLeast(1, metadata.get("weight"), DEFAULT_WEIGHT);
+    return new Decoded(layout, urls, version, metadata, weight, 0, status);
   }
 
   static JsonObject object(String value) throws MalformedException {

@@ -2,7 +2,7 @@ package io.mooring.catalogue;
 
 import io.mooring.apply.DeleteCause;
 import io.mooring.base.Check;
-import io.mooring.catalogue.Instance.Registration;
+import io.mooring.catalogue.Instance.Decoded;
 import io.mooring.client.internal.InstanceRecord;
 import io.mooring.client.internal.JsonFields;
 import io.mooring.config.catalogue.Layout;
@@ -50,8 +50,8 @@ public final class DepartureCodec {
 
   /** Throws a {@link RuntimeException} if the JSON is malformed. */
   public static Change decode(JsonObject json) {
-    Registration registration =
-        new Registration(
+    Decoded registration =
+        new Decoded(
                 layout(json.getString("layout")),
                 json.getJsonArray("urls").stream().map(String.class::cast).toList(),
                 json.getString("version"),
@@ -59,7 +59,7 @@ public final class DepartureCodec {
                 json.getInteger("weight"),
                 json.getInteger("priority"),
                 Status.valueOf(json.getString("status")))
-            .withOwnFields(InstanceRecord.parse(json.getString("ownFields"), true));
+            .withChecksAndOrigin(InstanceRecord.parse(json.getString("ownFields"), true));
     Instance instance =
         new Instance(
             json.getBinary("key"),

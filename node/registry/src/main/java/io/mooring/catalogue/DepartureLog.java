@@ -19,8 +19,8 @@ import java.util.function.LongSupplier;
 
 /**
  * The deletions of instances that this member has applied or copied from other members, with their
- * causes. It is separate from the {@link History}, which other changes soon fill, and to which
- * earlier revisions cannot be added. Each entry includes the instance, so compaction does not
+ * causes. It is separate from the {@link ChangeHistory}, which other changes soon fill, and to
+ * which earlier revisions cannot be added. Each entry includes the instance, so compaction does not
  * affect it.
  *
  * <p>When it is full, it evicts departures that are more than an hour old, and then the oldest of

@@ -10,8 +10,8 @@ import io.mooring.api.storage.VersionCursor;
 import io.mooring.client.internal.JsonText;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyValueCodec;
-import io.mooring.outage.HoldPolicy;
-import io.mooring.outage.HoldPolicy.Kind;
+import io.mooring.outage.DeferralPolicy;
+import io.mooring.outage.DeferralPolicy.Kind;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -24,9 +24,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines what depends on a registry lease or health check, as input for the {@link HoldPolicy}:
- * an instance registered through a compatibility API, a session and its locks, or the instances on
- * a node. Thread-safe.
+ * Determines what depends on a registry lease or health check, as input for the {@link
+ * DeferralPolicy}: an instance registered through a compatibility API, a session and its locks, or
+ * the instances on a node. Thread-safe.
  */
 public final class Dependents {
 
@@ -46,7 +46,7 @@ public final class Dependents {
     String sessionsPrefix();
 
     /** Returns the marker key that is written whenever a session is created or deleted. */
-    String sessionsMark();
+    String sessionsMarkerKey();
 
     /** Returns the checks whose failure invalidates a session, given the session's stored value. */
     List<NodeCheck> checksOf(JsonObject session);
@@ -61,7 +61,9 @@ public final class Dependents {
   /** Identifies a check that belongs to a node or to any instance on that node. */
   public record NodeCheck(InstanceName node, String id) {}
 
-  /** The checks that sessions depend on, as of a mod revision of {@link Format#sessionsMark}. */
+  /**
+   * The checks that sessions depend on, as of a mod revision of {@link Format#sessionsMarkerKey}.
+   */
   private record SessionChecks(long revision, Set<NodeCheck> checks) {}
 
   private final List<Format> formats;
@@ -76,7 +78,7 @@ public final class Dependents {
     String key = keyBytes.toStringUtf8();
     Namespace namespace = Namespace.ofKey(key);
     if (key.startsWith(namespace.keys().alive())) {
-      InstanceName owner = KeyNames.ownerOfAlive(namespace, keyBytes.toByteArray());
+      InstanceName owner = KeyNames.ownerOfAliveKey(namespace, keyBytes.toByteArray());
       boolean locks =
           owner != null
               && key.startsWith(owner.alivePrefix())
@@ -85,14 +87,15 @@ public final class Dependents {
     }
     for (String directory : List.of(namespace.keys().serving(), namespace.keys().standby())) {
       if (key.startsWith(directory)
-          && isOfDialect(view, namespace, key.substring(directory.length()))) {
+          && isCompatibilityApiInstance(view, namespace, key.substring(directory.length()))) {
         return Kind.RELAYED_LEASE;
       }
     }
     return Kind.LEASE;
   }
 
-  private static boolean isOfDialect(CatalogueView view, Namespace namespace, String path) {
+  private static boolean isCompatibilityApiInstance(
+      CatalogueView view, Namespace namespace, String path) {
     int slash = path.indexOf('/');
     if (slash <= 0) {
       return false;
@@ -128,7 +131,7 @@ public final class Dependents {
   }
 
   private Set<NodeCheck> sessionChecks(Format format, Snapshot store) {
-    Version mark = store.get(format.sessionsMark().getBytes(UTF_8), Long.MAX_VALUE, false);
+    Version mark = store.get(format.sessionsMarkerKey().getBytes(UTF_8), Long.MAX_VALUE, false);
     if (mark == null) {
       return Set.of();
     }

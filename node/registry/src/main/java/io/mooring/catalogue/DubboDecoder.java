@@ -1,10 +1,10 @@
 package io.mooring.catalogue;
 
-import static io.mooring.catalogue.FrameworkFields.atLeast;
+import static io.mooring.catalogue.FrameworkFields.intAtLeast;
 import static io.mooring.client.internal.JsonFields.field;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mooring.catalogue.Instance.Registration;
+import io.mooring.catalogue.Instance.Decoded;
 import io.mooring.client.internal.JsonFields;
 import io.mooring.client.internal.JsonText;
 import io.mooring.config.catalogue.Layout;
@@ -26,7 +26,7 @@ final class DubboDecoder {
   /**
    * Decodes an interface provider. Its key ends with its URL, which contains all of its settings.
    */
-  static Registration provider(String encodedUrl) throws MalformedException {
+  static Decoded provider(String encodedUrl) throws MalformedException {
     String[] url;
     try {
       url = URLDecoder.decode(encodedUrl, UTF_8).split("\\?", 2);
@@ -53,12 +53,12 @@ final class DubboDecoder {
    * Decodes an application instance. dubbo-go also writes an {@code Enable} field and a weight
    * field.
    */
-  static Registration application(JsonObject json) throws MalformedException {
+  static Decoded application(JsonObject json) throws MalformedException {
     Map<String, String> metadata = JsonFields.strings(json, "metadata");
     boolean off =
         Stream.of("enabled", "enable", "healthy")
             .anyMatch(name -> Boolean.FALSE.equals(field(json, name)));
-    int weight = atLeast(1, field(json, "weight"), weight(metadata));
+    int weight = intAtLeast(1, field(json, "weight"), weight(metadata));
     return registration(urls(FrameworkFields.hostAndPort(json), metadata), metadata, weight, off);
   }
 
@@ -71,7 +71,7 @@ final class DubboDecoder {
     List<String> others = new ArrayList<>();
     for (Object entry : protocols(metadata)) {
       if (entry instanceof JsonObject protocol) {
-        int port = atLeast(1, field(protocol, "port"), 0);
+        int port = intAtLeast(1, field(protocol, "port"), 0);
         String address = new Endpoint("", main.host(), port).address();
         String url = JsonFields.text(protocol, "protocol") + "://" + address;
         if (port > 0 && Endpoint.parse(url) != null) {
@@ -97,16 +97,16 @@ final class DubboDecoder {
     }
   }
 
-  private static Registration registration(
+  private static Decoded registration(
       List<String> urls, Map<String, String> settings, int weight, boolean off) {
     String version = setting(settings, "version");
     Status status = off ? Status.DOWN : Status.UP;
-    return new Registration(Layout.DUBBO, urls, version, settings, weight, 0, status);
+    return new Decoded(Layout.DUBBO, urls, version, settings, weight, 0, status);
   }
 
   private static int weight(Map<String, String> settings) {
     String weight = setting(settings, "weight");
-    return Math.max(0, atLeast(Integer.MIN_VALUE, weight, Instance.DEFAULT_WEIGHT));
+    return Math.max(0, intAtLeast(Integer.MIN_VALUE, weight, Instance.DEFAULT_WEIGHT));
   }
 
   /** Dubbo 2.7 writes a provider's inherited settings as {@code default.NAME}. */

@@ -32,7 +32,7 @@ public record Endpoint(String scheme, String host, int port) {
     boolean hasScheme = text.startsWith("://", schemeEnd) && isLetter(text.charAt(0));
     int start = hasScheme ? schemeEnd + "://".length() : 0;
     int end = skip(text, start, c -> c != '/' && c != '?' && c != '#');
-    if (skip(text, end, c -> !endsLine(c)) < text.length()) {
+    if (skip(text, end, c -> !isLineTerminator(c)) < text.length()) {
       return null;
     }
     String authority = text.substring(start, end);
@@ -45,7 +45,7 @@ public record Endpoint(String scheme, String host, int port) {
 
   private static @Nullable Endpoint parseAddress(String scheme, String address) {
     boolean bracketed = address.startsWith("[");
-    int hostEnd = bracketed ? address.indexOf(']') + 1 : skip(address, 0, Endpoint::isOfName);
+    int hostEnd = bracketed ? address.indexOf(']') + 1 : skip(address, 0, Endpoint::isHostNameChar);
     if (hostEnd == 0) {
       return null;
     }
@@ -61,7 +61,7 @@ public record Endpoint(String scheme, String host, int port) {
     boolean hasZone =
         host.startsWith("%", end)
             && end + 1 < host.length()
-            && skip(host, end + 1, Endpoint::isOfName) == host.length();
+            && skip(host, end + 1, Endpoint::isHostNameChar) == host.length();
     return end > 0 && (end == host.length() || hasZone);
   }
 
@@ -88,7 +88,7 @@ public record Endpoint(String scheme, String host, int port) {
     return index;
   }
 
-  private static boolean isOfName(int c) {
+  private static boolean isHostNameChar(int c) {
     return isLetter(c) || isDigit(c) || c == '_' || c == '.' || c == '-';
   }
 
@@ -100,7 +100,7 @@ public record Endpoint(String scheme, String host, int port) {
     return c >= '0' && c <= '9';
   }
 
-  private static boolean endsLine(int c) {
+  private static boolean isLineTerminator(int c) {
     return c == '\n' || c == '\r' || c == 0x85 || c == 0x2028 || c == 0x2029;
   }
 

@@ -23,7 +23,7 @@ final class FrameworkFields {
   }
 
   static Endpoint hostAndPort(JsonObject json) throws MalformedException {
-    return new Endpoint("", required(json, "host"), atLeast(1, field(json, "port"), 0));
+    return new Endpoint("", required(json, "host"), intAtLeast(1, field(json, "port"), 0));
   }
 
   static long number(JsonObject json, String name, long otherwise) {
@@ -34,7 +34,7 @@ final class FrameworkFields {
    * Reads an integer from a number or a string. Returns {@code otherwise} if it is absent,
    * malformed or less than {@code min}.
    */
-  static int atLeast(int min, @Nullable Object value, int otherwise) {
+  static int intAtLeast(int min, @Nullable Object value, int otherwise) {
     try {
       int number = value == null ? otherwise : Integer.parseInt(value.toString());
       return number >= min ? number : otherwise;

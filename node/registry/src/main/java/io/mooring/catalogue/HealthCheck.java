@@ -73,7 +73,7 @@ public record HealthCheck(
    */
   public HealthCheck {
     Probe.require(
-        ServiceName.isSegment(id.replace('/', '_')),
+        ServiceName.isValidSegment(id.replace('/', '_')),
         "a check ID must not be empty or contain control characters");
     Probe.require(
         probe == null || ttlSeconds == 0, "a check can have a URL or a TTL, but not both");
@@ -117,7 +117,7 @@ public record HealthCheck(
   }
 
   /** Returns a copy with a different {@link #failedAtRevision}. */
-  public HealthCheck failedAt(long revision) {
+  public HealthCheck withFailedAtRevision(long revision) {
     return new HealthCheck(
         id, probe, ttlSeconds, leaseId, removeAfterMs, state, reason, restartCount, revision);
   }
@@ -138,13 +138,13 @@ public record HealthCheck(
   }
 
   /** Returns a copy with a different result. */
-  public HealthCheck with(State next, String why) {
+  public HealthCheck withResult(State next, String why) {
     return new HealthCheck(
         id, probe, ttlSeconds, leaseId, removeAfterMs, next, why, restartCount, failedAtRevision);
   }
 
   /** Returns a copy with a different lease. */
-  public HealthCheck onLease(long lease) {
+  public HealthCheck withLease(long lease) {
     return new HealthCheck(
         id, probe, ttlSeconds, lease, removeAfterMs, state, reason, restartCount, failedAtRevision);
   }
@@ -153,7 +153,7 @@ public record HealthCheck(
    * Returns whether another check tests the same target, so that its result also applies to this
    * one.
    */
-  public boolean continues(HealthCheck other) {
+  public boolean hasSameTarget(HealthCheck other) {
     return id.equals(other.id)
         && (probe == null
             ? other.probe == null
@@ -162,18 +162,18 @@ public record HealthCheck(
 
   /** Returns whether another check has the same definition and restart count. */
   public boolean differsOnlyInResults(HealthCheck other) {
-    return with(other.state, other.reason)
-        .onLease(other.leaseId)
-        .failedAt(other.failedAtRevision)
+    return withResult(other.state, other.reason)
+        .withLease(other.leaseId)
+        .withFailedAtRevision(other.failedAtRevision)
         .equals(other);
   }
 
   /** Parses the checks in an instance's value, ignoring malformed, duplicate and excess entries. */
-  static List<HealthCheck> allOf(InstanceRecord record) {
+  static List<HealthCheck> parseAll(InstanceRecord record) {
     Map<String, HealthCheck> checks = new LinkedHashMap<>();
     for (InstanceRecord.Check stored : record.checks()) {
       HealthCheck check = parse(stored);
-      if (check != null && check.fitsBeside(checks.keySet())) {
+      if (check != null && check.isWithinLimit(checks.keySet())) {
         checks.putIfAbsent(check.id, check);
       }
     }
@@ -184,7 +184,7 @@ public record HealthCheck(
    * Returns whether this check is within the per-instance limit, given the IDs of the existing
    * checks. The node maintenance check does not count toward the limit.
    */
-  boolean fitsBeside(Set<String> ids) {
+  boolean isWithinLimit(Set<String> ids) {
     int counted = ids.size() - (ids.contains(Nodes.MAINTENANCE_CHECK) ? 1 : 0);
     return counted < Limits.INSTANCE_CHECKS
         || ids.contains(id)

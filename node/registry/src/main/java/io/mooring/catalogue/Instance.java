@@ -41,9 +41,9 @@ public final class Instance {
   private final char priority;
   private final int weight;
   private final Status status;
-  private final @Nullable Control control;
+  private final @Nullable InstanceOverride override;
   private final List<HealthCheck> checks;
-  private final Origin origin;
+  private final InstanceOrigin origin;
 
   /**
    * The result of decoding a key.
@@ -52,7 +52,7 @@ public final class Instance {
    * @param urls at least one; the first is the main endpoint, and {@link Endpoint#parse} must
    *     accept it
    */
-  record Registration(
+  record Decoded(
       Layout layout,
       List<String> urls,
       String version,
@@ -61,9 +61,9 @@ public final class Instance {
       int priority,
       Status status,
       List<HealthCheck> checks,
-      Origin origin) {
+      InstanceOrigin origin) {
 
-    Registration(
+    Decoded(
         Layout layout,
         List<String> urls,
         String version,
@@ -71,12 +71,7 @@ public final class Instance {
         int weight,
         int priority,
         Status status) {
-      this(layout, urls, version, metadata, weight, priority, status, List.of(), Origin.NONE);
-    }
-
-    /** Adds the checks and origin, which only values in the Java client's layout contain. */
-    Registration withOwnFields(InstanceRecord record) {
-      return new Registration(
+      this(
           layout,
           urls,
           version,
@@ -84,30 +79,45 @@ public final class Instance {
           weight,
           priority,
           status,
-          HealthCheck.allOf(record),
-          Origin.of(record));
+          List.of(),
+          InstanceOrigin.NONE);
+    }
+
+    /** Adds the checks and origin, which only values in the Java client's layout contain. */
+    Decoded withChecksAndOrigin(InstanceRecord record) {
+      return new Decoded(
+          layout,
+          urls,
+          version,
+          metadata,
+          weight,
+          priority,
+          status,
+          HealthCheck.parseAll(record),
+          InstanceOrigin.of(record));
     }
   }
 
-  Instance(byte[] key, Source source, long leaseId, long modRevision, Registration found) {
+  Instance(byte[] key, Source source, long leaseId, long modRevision, Decoded found) {
     Endpoint main = Check.present(Endpoint.parse(found.urls().get(0)), "a decoded address");
     this.key = key;
     this.source = source;
     this.layout = found.layout();
     this.leaseId = leaseId;
     this.modRevision = modRevision;
-    this.details = Details.pack(found.version(), found.urls(), found.metadata());
+    this.details = PackedDetails.pack(found.version(), found.urls(), found.metadata());
     this.ip = main.ip();
     this.port = (char) main.port();
     this.priority = (char) found.priority();
     this.weight = found.weight();
     this.status = found.status();
-    this.control = null;
+    this.override = null;
     this.checks = found.checks();
     this.origin = found.origin();
   }
 
-  private Instance(Instance registered, @Nullable Control control, Origin origin) {
+  private Instance(
+      Instance registered, @Nullable InstanceOverride override, InstanceOrigin origin) {
     this.key = registered.key;
     this.source = registered.source;
     this.layout = registered.layout;
@@ -119,14 +129,14 @@ public final class Instance {
     this.priority = registered.priority;
     this.weight = registered.weight;
     this.status = registered.status;
-    this.control = control;
+    this.override = override;
     this.checks = registered.checks;
     this.origin = origin;
   }
 
   /** Returns this instance with a different override, or with none. */
-  Instance with(@Nullable Control other) {
-    return other == null && control == null ? this : new Instance(this, other, origin);
+  Instance withOverride(@Nullable InstanceOverride other) {
+    return other == null && override == null ? this : new Instance(this, other, origin);
   }
 
   /** Returns a smaller copy for the {@link DepartureLog}, without its override or API details. */
@@ -213,27 +223,27 @@ public final class Instance {
 
   /** Returns the endpoints as registered, each a URL or {@code host:port}. */
   public List<String> urls() {
-    return Details.urls(details);
+    return PackedDetails.urls(details);
   }
 
   /** Returns the application's version, which may be empty. */
   public String version() {
-    return Details.version(details);
+    return PackedDetails.version(details);
   }
 
   /** Returns the metadata, sorted by key. */
   public Map<String, String> metadata() {
-    return Details.metadata(details);
+    return PackedDetails.metadata(details);
   }
 
   /** Returns whether the version, a URL or a metadata value matches. */
   boolean anyDetailMatches(Predicate<String> test) {
-    return Details.anyValueMatches(details, test);
+    return PackedDetails.anyValueMatches(details, test);
   }
 
   /** Returns whether the metadata contains an entry. Both arguments are UTF-8. */
   public boolean hasMetadata(byte[] name, byte[] value) {
-    return Details.hasMetadata(details, name, value);
+    return PackedDetails.hasMetadata(details, name, value);
   }
 
   /**
@@ -241,7 +251,7 @@ public final class Instance {
    * otherwise the registered weight.
    */
   public int weight() {
-    return control != null && control.weight() > 0 ? control.weight() : weight;
+    return override != null && override.weight() > 0 ? override.weight() : weight;
   }
 
   /** Returns the SRV record priority. It is 0 for all layouts except SkyDNS. */
@@ -254,12 +264,12 @@ public final class Instance {
    * status.
    */
   public Status status() {
-    return control != null && control.drain() ? Status.DRAINED : status;
+    return override != null && override.drain() ? Status.DRAINED : status;
   }
 
   /** Returns the override, or null if there is none. */
-  public @Nullable Control control() {
-    return control;
+  public @Nullable InstanceOverride override() {
+    return override;
   }
 
   /** Returns the health checks and their latest results. */
@@ -273,7 +283,7 @@ public final class Instance {
   }
 
   /** Returns the API through which the instance was registered. */
-  public Origin origin() {
+  public InstanceOrigin origin() {
     return origin;
   }
 

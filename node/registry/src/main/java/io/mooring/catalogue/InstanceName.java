@@ -16,8 +16,8 @@ public record InstanceName(ServiceName service, String id) {
     return service.ofNodes() ? nodeKey(Nodes.DOWN) : keyIn(directories().standby());
   }
 
-  public String controlKey() {
-    return keyIn(directories().control());
+  public String overrideKey() {
+    return keyIn(directories().overrides());
   }
 
   /** Returns the prefix of the instance's TTL check keys. */

@@ -25,7 +25,7 @@ final class KeyNames {
       throws MalformedException {
     String path = pathOf(namespace, source, key);
     if (Nodes.SOURCES.contains(source)) {
-      if (!ServiceName.isSegment(path)) {
+      if (!ServiceName.isValidSegment(path)) {
         throw new MalformedException("the key does not end with a node name");
       }
       return ServiceName.nodesOf(namespace);
@@ -35,7 +35,7 @@ final class KeyNames {
   }
 
   /** Returns the instance that a TTL check key belongs to, or null if the key is malformed. */
-  static @Nullable InstanceName ownerOfAlive(Namespace namespace, byte[] key) {
+  static @Nullable InstanceName ownerOfAliveKey(Namespace namespace, byte[] key) {
     try {
       String[] parts = pathOf(namespace, Source.ALIVE, key).split("/", 3);
       if (parts.length < 3) {
@@ -68,7 +68,7 @@ final class KeyNames {
 
   private static @Nullable String nameIn(Source source, String path) throws MalformedException {
     return switch (source.layout()) {
-      case MOORING -> source.equals(Source.CONTROL) ? directory(path) : firstOfTwo(path);
+      case MOORING -> source.equals(Source.CONTROL) ? directory(path) : serviceSegment(path);
       case KRATOS, KITEX, HERTZ -> directory(path);
       case GO_MICRO -> withoutDomain(directory(path));
       case GO_ZERO, GRPC ->
@@ -113,7 +113,7 @@ final class KeyNames {
    * Returns the name in {@code NAME/ID}. Returns null for a bare name, because Dubbo creates a key
    * for each application's directory.
    */
-  private static @Nullable String firstOfTwo(String path) throws MalformedException {
+  private static @Nullable String serviceSegment(String path) throws MalformedException {
     if (!path.contains("/")) {
       return null;
     }

@@ -36,7 +36,7 @@ public record Namespace(NamespaceKeys keys) {
   }
 
   /** Returns whether the text is a valid namespace name. */
-  public static boolean isName(String text) {
+  public static boolean isValidName(String text) {
     return NamespaceKeys.isName(text);
   }
 

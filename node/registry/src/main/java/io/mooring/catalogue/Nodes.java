@@ -25,12 +25,12 @@ import java.util.List;
  * @param history recent node changes
  * @param revision the revision of the last node change in any namespace; 0 if none is known
  */
-public record Nodes(PersistentTree<Service> services, History history, long revision) {
+public record Nodes(PersistentTree<Service> services, ChangeHistory history, long revision) {
 
   /** The ID of the critical check that marks a node as in maintenance, as in Consul. */
   public static final String MAINTENANCE_CHECK = "_node_maintenance";
 
-  static final Nodes NONE = new Nodes(PersistentTree.empty(), History.EMPTY, 0);
+  static final Nodes NONE = new Nodes(PersistentTree.empty(), ChangeHistory.EMPTY, 0);
 
   static final Source UP = new Source(Layout.MOORING, NamespaceKeys.RESERVED + "nodes/up/");
   static final Source DOWN = new Source(Layout.MOORING, NamespaceKeys.RESERVED + "nodes/down/");

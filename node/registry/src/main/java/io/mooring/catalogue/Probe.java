@@ -29,13 +29,13 @@ public record Probe(
   private static final Set<String> SCHEMES = Set.of("http", "https", "tcp", "grpc", "grpcs");
   private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9!#$%&'*+.^_`|~-]+");
   private static final Pattern PRINTABLE = Pattern.compile("[ -~]*");
-  private static final Set<String> FRAMING =
+  private static final Set<String> FRAMING_HEADERS =
       Set.of("content-length", "transfer-encoding", "connection", "upgrade", "expect");
-  private static final int MAX_IN_A_ROW = 100;
+  private static final int MAX_CONSECUTIVE = 100;
   private static final String HOST_HEADER = "Host";
 
   /** The names that a host uses to refer to itself. */
-  private static final Set<String> OWN_HOST =
+  private static final Set<String> LOCAL_HOST_NAMES =
       Set.of("localhost", "127.0.0.1", "::1", "0.0.0.0", "::");
 
   /**
@@ -67,7 +67,7 @@ public record Probe(
               require(
                   TOKEN.matcher(name).matches()
                       && PRINTABLE.matcher(value).matches()
-                      && !FRAMING.contains(name.toLowerCase(Locale.ROOT)),
+                      && !FRAMING_HEADERS.contains(name.toLowerCase(Locale.ROOT)),
                   "check headers must be printable ASCII and must not control request framing"));
       require(
           serverName.matches("[\\w.-]{0,253}"),
@@ -95,8 +95,8 @@ public record Probe(
         timeoutMs > 0 && timeoutMs <= MAX_TIMEOUT_MS,
         "the check timeout must be between 1ms and " + Limits.PROBE_TIMEOUT_SECONDS + "s");
     require(
-        Math.min(passes, failures) >= 1 && Math.max(passes, failures) <= MAX_IN_A_ROW,
-        "the number of consecutive passes or failures must be between 1 and " + MAX_IN_A_ROW);
+        Math.min(passes, failures) >= 1 && Math.max(passes, failures) <= MAX_CONSECUTIVE,
+        "the number of consecutive passes or failures must be between 1 and " + MAX_CONSECUTIVE);
   }
 
   static void require(boolean condition, String rule) {
@@ -106,7 +106,7 @@ public record Probe(
   }
 
   /** Returns a copy with a different URL and options. */
-  public Probe at(String other, Options otherOptions) {
+  public Probe withUrl(String other, Options otherOptions) {
     return new Probe(other, intervalMs, timeoutMs, passes, failures, otherOptions);
   }
 
@@ -117,7 +117,7 @@ public record Probe(
    */
   public Probe onBehalfOf(String address) {
     Endpoint named = target();
-    if (!isOwnHost(named) || named.host().equals(address)) {
+    if (!isLocalHost(named) || named.host().equals(address)) {
       return this;
     }
     Map<String, String> headers = new TreeMap<>(options.headers);
@@ -128,8 +128,8 @@ public record Probe(
     boolean keepsName =
         named.scheme().endsWith("s") && options.serverName.isEmpty() && !named.host().contains(":");
     String serverName = keepsName ? named.host() : options.serverName;
-    return at(
-        urlAt(address),
+    return withUrl(
+        urlWithHost(address),
         new Options(
             options.method, headers, options.body, options.redirects, options.verify, serverName));
   }
@@ -138,11 +138,11 @@ public record Probe(
   public boolean isOnBehalfOfTarget() {
     String header = hostHeader();
     Endpoint named = header == null ? null : Endpoint.parse(header);
-    return named != null && isOwnHost(named);
+    return named != null && isLocalHost(named);
   }
 
-  private static boolean isOwnHost(Endpoint endpoint) {
-    return OWN_HOST.contains(endpoint.host().toLowerCase(Locale.ROOT));
+  private static boolean isLocalHost(Endpoint endpoint) {
+    return LOCAL_HOST_NAMES.contains(endpoint.host().toLowerCase(Locale.ROOT));
   }
 
   private @Nullable String hostHeader() {
@@ -154,7 +154,7 @@ public record Probe(
   }
 
   /** Returns the URL with a different host. */
-  public String urlAt(String host) {
+  public String urlWithHost(String host) {
     String authority = new Endpoint("", host, target().port()).address();
     return url.substring(0, authorityStart()) + authority + url.substring(authorityEnd());
   }
@@ -201,8 +201,8 @@ public record Probe(
         JsonFields.text(json, "url"),
         FrameworkFields.number(json, "intervalMs", DEFAULT_INTERVAL_MS),
         FrameworkFields.number(json, "timeoutMs", DEFAULT_TIMEOUT_MS),
-        FrameworkFields.atLeast(Integer.MIN_VALUE, json.getValue("passes"), 1),
-        FrameworkFields.atLeast(Integer.MIN_VALUE, json.getValue("failures"), 1),
+        FrameworkFields.intAtLeast(Integer.MIN_VALUE, json.getValue("passes"), 1),
+        FrameworkFields.intAtLeast(Integer.MIN_VALUE, json.getValue("failures"), 1),
         options.equals(Options.DEFAULT) ? Options.DEFAULT : options);
   }
 
@@ -212,19 +212,21 @@ public record Probe(
    */
   public JsonObject toJson() {
     JsonObject json = new JsonObject().put("url", url).put("intervalMs", intervalMs);
-    putUnless(json, "timeoutMs", timeoutMs, DEFAULT_TIMEOUT_MS);
-    putUnless(json, "passes", passes, 1);
-    putUnless(json, "failures", failures, 1);
-    putUnless(json, "method", options.method, "GET");
-    putUnless(json, "headers", new JsonObject(new TreeMap<>(options.headers)), new JsonObject());
-    putUnless(json, "body", options.body, "");
-    putUnless(json, "redirects", options.redirects, true);
-    putUnless(json, "verify", options.verify, true);
-    putUnless(json, "serverName", options.serverName, "");
+    putUnlessDefault(json, "timeoutMs", timeoutMs, DEFAULT_TIMEOUT_MS);
+    putUnlessDefault(json, "passes", passes, 1);
+    putUnlessDefault(json, "failures", failures, 1);
+    putUnlessDefault(json, "method", options.method, "GET");
+    putUnlessDefault(
+        json, "headers", new JsonObject(new TreeMap<>(options.headers)), new JsonObject());
+    putUnlessDefault(json, "body", options.body, "");
+    putUnlessDefault(json, "redirects", options.redirects, true);
+    putUnlessDefault(json, "verify", options.verify, true);
+    putUnlessDefault(json, "serverName", options.serverName, "");
     return json;
   }
 
-  private static void putUnless(JsonObject json, String name, Object value, Object byDefault) {
+  private static void putUnlessDefault(
+      JsonObject json, String name, Object value, Object byDefault) {
     if (!value.equals(byDefault)) {
       json.put(name, value);
     }

@@ -35,7 +35,7 @@ public final class Retention {
   public record Cutoff(long revision, long inheritedRevision, Instant time) {
 
     /** Returns whether a mark has expired, given its key's mod revision and its stored time. */
-    public boolean covers(long modRevision, Instant mark) {
+    public boolean hasExpired(long modRevision, Instant mark) {
       return modRevision <= revision || (modRevision <= inheritedRevision && !mark.isAfter(time));
     }
   }

@@ -26,7 +26,7 @@ public record Service(
     long revision,
     PersistentTree<Instance> instances,
     PersistentTree<Instance> up,
-    Tally tally) {
+    InstanceCounts tally) {
 
   /** Returns the name without the namespace. */
   public String name() {

@@ -15,7 +15,7 @@ final class ServiceEditor {
   private final ServiceName name;
   private final TreeEditor<Instance> instances;
   private final TreeEditor<Instance> up;
-  private final Tally tally;
+  private final InstanceCounts tally;
   private long revision;
 
   /** Starts from an existing service, or from an empty one if {@code from} is null. */
@@ -23,7 +23,7 @@ final class ServiceEditor {
     this.name = from == null ? name : from.fullName();
     instances = (from == null ? PersistentTree.<Instance>empty() : from.instances()).edit();
     up = (from == null ? PersistentTree.<Instance>empty() : from.up()).edit();
-    tally = from == null ? new Tally() : from.tally().copy();
+    tally = from == null ? new InstanceCounts() : from.tally().copy();
     revision = from == null ? 0 : from.revision();
   }
 

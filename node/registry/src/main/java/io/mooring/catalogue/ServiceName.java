@@ -20,7 +20,7 @@ public record ServiceName(Namespace namespace, String name, boolean ofNodes) {
    * Delimits the namespace in a {@link #key}. Names cannot contain control characters, so all keys
    * of the default namespace sort after it.
    */
-  private static final String MARK = "\1";
+  private static final String NAMESPACE_DELIMITER = "\1";
 
   public ServiceName(Namespace namespace, String name) {
     this(namespace, name, false);
@@ -41,23 +41,26 @@ public record ServiceName(Namespace namespace, String name, boolean ofNodes) {
 
   /** Returns this name's key in a view's service tree. The keys of one namespace are contiguous. */
   public byte[] key() {
-    return (namespace.isDefault() ? name : MARK + namespace.name() + MARK + name).getBytes(UTF_8);
+    return (namespace.isDefault()
+            ? name
+            : NAMESPACE_DELIMITER + namespace.name() + NAMESPACE_DELIMITER + name)
+        .getBytes(UTF_8);
   }
 
   /** Returns this name in lower case. */
-  public ServiceName folded() {
+  public ServiceName toLowerCase() {
     return new ServiceName(namespace, name.toLowerCase(Locale.ROOT), ofNodes);
   }
 
   /** Returns a tree key under which names that differ only in case are contiguous. */
   byte[] spellingKey() {
-    return new ServiceName(namespace, folded().name + '\0' + name).key();
+    return new ServiceName(namespace, toLowerCase().name + '\0' + name).key();
   }
 
   /** Returns the range that covers the {@link #spellingKey}s of all case variants of this name. */
   KeyRange spellingKeys() {
     return KeyRange.ofPrefix(
-        ByteString.copyFrom(new ServiceName(namespace, folded().name + '\0').key()));
+        ByteString.copyFrom(new ServiceName(namespace, toLowerCase().name + '\0').key()));
   }
 
   /** Returns the range that covers the {@link #key}s of all services in a namespace. */
@@ -68,7 +71,7 @@ public record ServiceName(Namespace namespace, String name, boolean ofNodes) {
   }
 
   /** Returns whether the text is valid as a service name or instance ID in a key. */
-  public static boolean isSegment(String text) {
+  public static boolean isValidSegment(String text) {
     boolean hasSurrogate = false;
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);

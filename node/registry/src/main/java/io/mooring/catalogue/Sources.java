@@ -58,12 +58,14 @@ final class Sources {
   }
 
   private static int rootBytes(byte[] key) {
-    return hasAt(key, 0, NAMESPACES) ? Namespace.ofKey(new String(key, UTF_8)).root().length() : 0;
+    return hasPrefixAt(key, 0, NAMESPACES)
+        ? Namespace.ofKey(new String(key, UTF_8)).root().length()
+        : 0;
   }
 
   private @Nullable Source at(byte[] key, int offset) {
     for (int i = 0; i < prefixes.length; i++) {
-      if (hasAt(key, offset, prefixes[i])) {
+      if (hasPrefixAt(key, offset, prefixes[i])) {
         return sources[i];
       }
     }
@@ -74,7 +76,7 @@ final class Sources {
    * Uses a plain loop, because most keys differ within the first two bytes, before a vectorized
    * comparison would pay off.
    */
-  private static boolean hasAt(byte[] key, int offset, byte[] prefix) {
+  private static boolean hasPrefixAt(byte[] key, int offset, byte[] prefix) {
     if (key.length - offset < prefix.length) {
       return false;
     }

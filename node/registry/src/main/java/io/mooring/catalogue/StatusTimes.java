@@ -12,7 +12,7 @@ public final class StatusTimes {
   private final Map<InstanceName, Long> unixMs = new HashMap<>();
 
   /** Scans the part of the history that has no gaps. */
-  public StatusTimes(History history) {
+  public StatusTimes(ChangeHistory history) {
     for (long next = history.firstAfter(history.completeAfter()); next < history.end(); next++) {
       Change change = history.get(next);
       Instance before = change.before();

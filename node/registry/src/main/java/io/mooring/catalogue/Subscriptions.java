@@ -38,15 +38,15 @@ public final class Subscriptions {
   /**
    * Creates the subscriptions of one event loop, which last for the lifetime of the catalog.
    *
-   * @param gatherNs changes within this interval are coalesced into one notification
+   * @param coalesceNs changes within this interval are coalesced into one notification
    */
-  public Subscriptions(CatalogueReader catalogue, Loop loop, long gatherNs, Subjects subjects) {
+  public Subscriptions(CatalogueReader catalogue, Loop loop, long coalesceNs, Subjects subjects) {
     this.catalogue = catalogue;
     this.subjects = subjects;
     this.instances = new CatalogueCursor(catalogue);
     this.nodes = instances.ofNodes();
     instances.pause();
-    instances.onChange(loop, gatherNs, this::dispatch);
+    instances.onChange(loop, coalesceNs, this::dispatch);
   }
 
   /** Runs a task whenever a subject changes after the current {@link #revision}. */
@@ -79,8 +79,8 @@ public final class Subscriptions {
     CatalogueView view = instances.deliver(dispatch);
     nodes.deliver(view, dispatch);
     revision = view.revision();
-    dispatch.due.forEach(subscription -> subscription.unconcernedFrom = instances.position());
-    dispatch.due.forEach(Subscription::wake);
+    dispatch.affected.forEach(subscription -> subscription.unaffectedFrom = instances.position());
+    dispatch.affected.forEach(Subscription::wake);
   }
 
   /** One watcher's subscription to a subject. */
@@ -90,7 +90,7 @@ public final class Subscriptions {
     private final CatalogueCursor cursor = new CatalogueCursor(catalogue);
 
     /** No examined change at or after this position affects the subscription. */
-    private long unconcernedFrom = instances.position();
+    private long unaffectedFrom = instances.position();
 
     private boolean closed;
 
@@ -106,12 +106,12 @@ public final class Subscriptions {
      * while its watcher is idle.
      */
     public CatalogueCursor cursor() {
-      skipUnconcernedBefore(instances.position());
+      skipUnaffectedBefore(instances.position());
       return cursor;
     }
 
-    private void skipUnconcernedBefore(long position) {
-      if (cursor.position() >= unconcernedFrom) {
+    private void skipUnaffectedBefore(long position) {
+      if (cursor.position() >= unaffectedFrom) {
         cursor.advanceTo(position);
       }
     }
@@ -136,8 +136,8 @@ public final class Subscriptions {
   }
 
   /** Collects the subscriptions that are affected by the changes in one view. */
-  private final class Dispatch implements CatalogueCursor.Follower {
-    final Set<Subscription> due = new LinkedHashSet<>();
+  private final class Dispatch implements CatalogueCursor.ChangeConsumer {
+    final Set<Subscription> affected = new LinkedHashSet<>();
 
     /**
      * Ensures that each subject's subscriptions are visited once, even if it changed many times.
@@ -164,8 +164,8 @@ public final class Subscriptions {
         return;
       }
       for (Subscription subscription : bySubject.getOrDefault(subject, Set.of())) {
-        due.add(subscription);
-        subscription.skipUnconcernedBefore(position);
+        affected.add(subscription);
+        subscription.skipUnaffectedBefore(position);
       }
     }
   }

@@ -13,11 +13,11 @@
  *   <li>The stored value, and the precedence of reported status, checks and overrides: {@code
  *       client/internal/InstanceRecord}
  *   <li>Which API may replace, remove or change an instance: {@code catalogue/control/Ownership}
- *   <li>How much of the catalog a namespace may use: {@code catalogue/Shares}
+ *   <li>How much of the catalog a namespace may use: {@code catalogue/NamespaceShares}
  *   <li>How nodes are stored, and how they take their instances out of service: {@code
  *       catalogue/Nodes}; {@code agent/NodeEffects} in {@code node/dialect-consul}
  *   <li>Unconditional writes never fail because of contention: {@code
- *       catalogue/store/Transactions}, {@code Turns}
+ *       catalogue/store/Transactions}, {@code PerKeyQueue}
  *   <li>Removals and releases work when the store is full: {@code catalogue/store/Transaction}. For
  *       status changes, {@code catalogue/control/InstanceKeys}, or {@code
  *       service/InstanceTransactions} if the client writes the change.
@@ -36,12 +36,13 @@
  *   <li>The instances on a node, and when a node or namespace last changed: {@code
  *       dialect/NodeIndex}
  *   <li>Work that one member does for the cluster, and which member does it: {@code
- *       registry/leader/LeaderTask}, {@code Duties}
+ *       registry/leader/LeaderTask}, {@code TaskAssignment}
  *   <li>Authentication, body size limits, and request and response memory: {@code
  *       registry/web/HttpPipeline}, {@code HttpMemory}
  *   <li>Reading JSON fields: {@code registry/json/Fields}
- *   <li>Which expiries are deferred during an outage, and for how long: {@code outage/HoldPolicy},
- *       with input from {@code lease/LateLeases} and {@code health/SilentChecks}
+ *   <li>Which expiries are deferred during an outage, and for how long: {@code
+ *       outage/DeferralPolicy}, with input from {@code lease/ExpiryGuard} and {@code
+ *       health/UnresponsiveChecks}
  * </ul>
  *
  * <p>Internal: not a supported API.

@@ -1,9 +1,9 @@
 package io.mooring.dialect;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.catalogue.Dependents;
 import io.mooring.catalogue.Namespace;
-import io.mooring.catalogue.control.ControlKeys;
+import io.mooring.catalogue.control.OverrideWriter;
 import io.mooring.config.DialectSettings;
 import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.WebApi;
@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.ServiceLoader;
 
 /** A compatibility API for another registry's clients, discovered with {@link ServiceLoader}. */
-public interface Dialect extends ControlKeys.Undrainer {
+public interface Dialect extends OverrideWriter.Undrainer {
 
   /** Returns the API's name, which must match the name of its {@link Flags}. */
   String name();
@@ -49,7 +49,7 @@ public interface Dialect extends ControlKeys.Undrainer {
       return flags.option(name);
     }
 
-    /** Returns the member's HTTP memory budget, for use with {@link Encodings}. */
+    /** Returns the member's HTTP memory budget, for use with {@link EncodingCache}. */
     public HttpMemory memory() {
       return memory;
     }
@@ -65,7 +65,7 @@ public interface Dialect extends ControlKeys.Undrainer {
   /**
    * Returns the API with the given name.
    *
-   * @throws StartException if the API's flags are on the class path but its implementation is not
+   * @throws StartupException if the API's flags are on the class path but its implementation is not
    */
   static Dialect named(String name) {
     for (Dialect dialect : ServiceLoader.load(Dialect.class, Dialect.class.getClassLoader())) {
@@ -73,7 +73,7 @@ public interface Dialect extends ControlKeys.Undrainer {
         return dialect;
       }
     }
-    throw new StartException(
+    throw new StartupException(
         "listen-" + name + ": the module for this API is not on the class path");
   }
 
@@ -85,8 +85,8 @@ public interface Dialect extends ControlKeys.Undrainer {
   }
 
   /** Returns every installed API by name, including those without a listener. */
-  static Map<String, ControlKeys.Undrainer> undrainers() {
-    Map<String, ControlKeys.Undrainer> all = new HashMap<>();
+  static Map<String, OverrideWriter.Undrainer> undrainers() {
+    Map<String, OverrideWriter.Undrainer> all = new HashMap<>();
     for (Dialect dialect : ServiceLoader.load(Dialect.class, Dialect.class.getClassLoader())) {
       all.put(dialect.name(), dialect);
     }

@@ -7,8 +7,8 @@ import io.mooring.catalogue.Subscriptions;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.read.ReaderPool;
-import io.mooring.registry.leader.Duties;
 import io.mooring.registry.leader.LeaderTask;
+import io.mooring.registry.leader.TaskAssignment;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpClient;
 import java.net.InetAddress;
@@ -40,7 +40,7 @@ public final class DialectLoop {
       CatalogueReader catalogue,
       ReaderPool readers,
       HostResolver resolver,
-      Duties duties,
+      TaskAssignment duties,
       DialectMeter meter) {}
 
   private final VertxLoop loop;
@@ -112,13 +112,13 @@ public final class DialectLoop {
   /**
    * Runs a task on this loop when the cursor has new changes; see {@link CatalogueCursor#onChange}.
    */
-  public void onChange(CatalogueCursor cursor, long gatherNs, Runnable task) {
-    cursor.onChange(loop, gatherNs, task);
+  public void onChange(CatalogueCursor cursor, long coalesceNs, Runnable task) {
+    cursor.onChange(loop, coalesceNs, task);
   }
 
   /** Creates subscriptions that notify on this loop. They do not check permissions. */
-  public Subscriptions subscriptions(long gatherNs, Subscriptions.Subjects subjects) {
-    return new Subscriptions(shared.catalogue, loop, gatherNs, subjects);
+  public Subscriptions subscriptions(long coalesceNs, Subscriptions.Subjects subjects) {
+    return new Subscriptions(shared.catalogue, loop, coalesceNs, subjects);
   }
 
   /** Counts a reread by a blocking query. */
@@ -129,12 +129,13 @@ public final class DialectLoop {
   /**
    * Runs a background task whenever this member is responsible for the API's tasks, until the
    * member stops. The leader is responsible unless it does not offer those tasks; see {@link
-   * Duties}. Call this while creating the API for the {@linkplain #isFirst first} loop.
+   * TaskAssignment}. Call this while creating the API for the {@linkplain #isFirst first} loop.
    */
-  public LeaderTask whileLeading(long periodNs, LeaderTask.Duty duty) {
+  public LeaderTask scheduleLeaderTask(long periodNs, LeaderTask.Duty duty) {
     shared.duties.offer(shared.name);
     LeaderTask task =
-        new LeaderTask(loop, () -> shared.duties.termOf(shared.name), () -> periodNs, duty);
+        new LeaderTask(
+            loop, () -> shared.duties.termIfResponsible(shared.name), () -> periodNs, duty);
     onStop(task::close);
     loop.execute(task::wake); // deferred so that the caller can finish constructing itself
     return task;
@@ -151,13 +152,13 @@ public final class DialectLoop {
   }
 
   /** Counts a rejected write from another registry's server. */
-  public void countPeerRefusal() {
-    shared.meter.countPeerRefusal(shared.name);
+  public void countPeerRejection() {
+    shared.meter.countPeerRejection(shared.name);
   }
 
-  /** Returns the host name of an IP address; see {@link HostResolver#nameOf}. */
+  /** Returns the host name of an IP address; see {@link HostResolver#reverseLookup}. */
   public Future<String> hostName(String address) {
-    return shared.resolver.nameOf(loop.context(), address);
+    return shared.resolver.reverseLookup(loop.context(), address);
   }
 
   /** Creates an HTTP client that is closed when the member stops. */

@@ -8,16 +8,16 @@ import java.util.function.BiConsumer;
 /** Per-API counters of blocking query rereads and rejected peer writes. Thread-safe. */
 public final class DialectMeter {
 
-  private final Map<String, LongAdder> peerRefusals = new ConcurrentHashMap<>();
+  private final Map<String, LongAdder> peerRejections = new ConcurrentHashMap<>();
   private final Map<String, LongAdder> rereads = new ConcurrentHashMap<>();
 
-  public void countPeerRefusal(String dialect) {
-    peerRefusals.computeIfAbsent(dialect, any -> new LongAdder()).increment();
+  public void countPeerRejection(String dialect) {
+    peerRejections.computeIfAbsent(dialect, any -> new LongAdder()).increment();
   }
 
   /** Reports each API's name with its number of rejected peer writes. */
-  public void forEachPeerRefusal(BiConsumer<String, Long> visitor) {
-    peerRefusals.forEach((dialect, count) -> visitor.accept(dialect, count.sum()));
+  public void forEachPeerRejection(BiConsumer<String, Long> visitor) {
+    peerRejections.forEach((dialect, count) -> visitor.accept(dialect, count.sum()));
   }
 
   public void countReread(String dialect) {

@@ -26,7 +26,7 @@ public final class DialectServer implements Handler<RoutingContext> {
   public DialectServer(String name, DialectLoop loop, WebApi api, HttpPipeline.Parts parts) {
     this.name = name;
     this.loop = loop;
-    this.pipeline = new HttpPipeline(name, parts, api, this::replied);
+    this.pipeline = new HttpPipeline(name, parts, api, this::logIfRejected);
   }
 
   @Override
@@ -40,7 +40,7 @@ public final class DialectServer implements Handler<RoutingContext> {
   }
 
   /** Logs rejected writes, because some clients do not report a rejected registration. */
-  private void replied(HttpServerRequest request, int status, @Nullable WireError error) {
+  private void logIfRejected(HttpServerRequest request, int status, @Nullable WireError error) {
     if (error != null
         && status < 500
         && !request.method().equals(HttpMethod.GET)

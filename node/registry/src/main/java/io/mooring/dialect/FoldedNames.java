@@ -40,7 +40,7 @@ public final class FoldedNames {
    * share an entry.
    */
   @SuppressWarnings("ReferenceEquality") // a view is far too large to compare by value
-  public SortedMap<String, List<Service>> in(CatalogueView view, Namespace namespace) {
+  public SortedMap<String, List<Service>> byLowercaseName(CatalogueView view, Namespace namespace) {
     Table table = newest;
     if (table == null || table.view != view || !table.namespace.equals(namespace)) {
       SortedMap<String, List<Service>> services = new TreeMap<>();
@@ -55,7 +55,7 @@ public final class FoldedNames {
 
   /** Returns the services with the given name, ignoring case. */
   public List<Service> named(CatalogueView view, Namespace namespace, String name) {
-    return view.servicesInAnyCase(new ServiceName(namespace, name));
+    return view.servicesIgnoringCase(new ServiceName(namespace, name));
   }
 
   /**
@@ -63,7 +63,7 @@ public final class FoldedNames {
    * from the catalog, or 0 if none is recorded.
    */
   @SuppressWarnings("ReferenceEquality") // trees are immutable
-  public long lastDeparture(CatalogueView view, Namespace namespace, String name) {
+  public long lastRemovalRevision(CatalogueView view, Namespace namespace, String name) {
     Vanished known = vanished;
     if (known == null || known.of != view.vanished()) {
       known = new Vanished(view.vanished(), new HashMap<>());

@@ -7,9 +7,9 @@ import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Service;
-import io.mooring.catalogue.control.ControlKeys;
+import io.mooring.catalogue.control.InstanceOwnership;
 import io.mooring.catalogue.control.InstanceRegistrar;
-import io.mooring.catalogue.control.Ownership;
+import io.mooring.catalogue.control.OverrideWriter;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
@@ -22,32 +22,32 @@ import java.util.function.BooleanSupplier;
 import java.util.function.ToLongFunction;
 
 /**
- * The instance operations of one compatibility API, subject to {@link Ownership}. Every call checks
- * the requester's permission. A write or heartbeat completes only once this member's catalog
- * reflects it and everything acknowledged before it, so the next read on this member sees them.
- * Confined to a client event loop.
+ * The instance operations of one compatibility API, subject to {@link InstanceOwnership}. Every
+ * call checks the requester's permission. A write or heartbeat completes only once this member's
+ * catalog reflects it and everything acknowledged before it, so the next read on this member sees
+ * them. Confined to a client event loop.
  */
 public final class InstanceAccess {
 
-  private final String door;
+  private final String apiName;
   private final Set<String> dialects;
   private final VertxLoop loop;
   private final Catalogue catalogue;
   private final ProbePolicy policy;
   private final InstanceRegistrar registrar;
-  private final ControlKeys controlKeys;
+  private final OverrideWriter controlKeys;
 
   private final BooleanSupplier rejectsWrites;
 
   InstanceAccess(
-      String door, VertxLoop loop, RegistryAccess.Shared member, InstanceRegistrar registrar) {
-    this.door = door;
+      String apiName, VertxLoop loop, RegistryAccess.Shared member, InstanceRegistrar registrar) {
+    this.apiName = apiName;
     this.dialects = member.undrainers().keySet();
     this.loop = loop;
     this.catalogue = member.catalogue();
     this.policy = member.policy();
     this.registrar = registrar;
-    this.controlKeys = new ControlKeys(registrar, member.undrainers());
+    this.controlKeys = new OverrideWriter(registrar, member.undrainers());
 
     this.rejectsWrites = () -> Availability.rejectsWrites(member.consensus());
   }
@@ -60,34 +60,36 @@ public final class InstanceAccess {
    * name is returned unchanged.
    */
   public Future<InstanceName> resolve(Requester requester, InstanceName name) {
-    InstanceName respelled = respell(catalogue.view(), name);
+    InstanceName respelled = resolveSpelling(catalogue.view(), name);
     return respelled.equals(name)
         ? Future.succeededFuture(name)
         : requireWrite(requester, respelled).map(respelled).otherwise(name);
   }
 
-  private InstanceName respell(CatalogueView view, InstanceName name) {
-    if (view.spellings().size() == 0 && name.service().equals(name.service().folded())) {
+  private InstanceName resolveSpelling(CatalogueView view, InstanceName name) {
+    if (view.spellings().size() == 0 && name.service().equals(name.service().toLowerCase())) {
       return name;
     }
     if (view.instance(name) != null) {
       return name;
     }
     InstanceName joined = name;
-    for (Service service : view.servicesInAnyCase(name.service())) {
+    for (Service service : view.servicesIgnoringCase(name.service())) {
       InstanceName other = new InstanceName(service.fullName(), name.id());
       Instance instance = view.instance(other);
-      if (instance != null && instance.origin().via().equals(door)) {
+      if (instance != null && instance.origin().via().equals(apiName)) {
         return other;
       }
-      if (instance == null && view.service(joined.service()) == null && hasDialect(service)) {
+      if (instance == null
+          && view.service(joined.service()) == null
+          && hasCompatibilityApiInstance(service)) {
         joined = other;
       }
     }
     return joined;
   }
 
-  private boolean hasDialect(Service service) {
+  private boolean hasCompatibilityApiInstance(Service service) {
     for (Instance instance : service.allInstances()) {
       if (dialects.contains(instance.origin().via())) {
         return true;
@@ -106,7 +108,8 @@ public final class InstanceAccess {
    * checks.
    */
   public Future<?> admit(Requester requester, InstanceName name, List<HealthCheck> checks) {
-    return requireWrite(requester, name).compose(allowed -> policy.admit(loop.context(), checks));
+    return requireWrite(requester, name)
+        .compose(allowed -> policy.validateProbes(loop.context(), checks));
   }
 
   /**
@@ -122,7 +125,7 @@ public final class InstanceAccess {
       InstanceRegistrar.Registration registration) {
     return requireLeader()
         .compose(led -> admit(requester, name, checks))
-        .compose(admitted -> registrar.register(requester, name, door, registration));
+        .compose(admitted -> registrar.register(requester, name, apiName, registration));
   }
 
   /**
@@ -133,26 +136,26 @@ public final class InstanceAccess {
   public Future<Boolean> update(
       Requester requester, InstanceName name, InstanceRegistrar.Update update) {
     return requireLeader()
-        .compose(led -> registrar.update(requester, name, door, update))
-        .compose(this::published);
+        .compose(led -> registrar.update(requester, name, apiName, update))
+        .compose(this::awaitCatalog);
   }
 
   /** Removes an instance registered through any API. Returns false if it does not exist. */
   public Future<Boolean> deregister(Requester requester, InstanceName name) {
     return requireLeader()
-        .compose(led -> registrar.deregister(requester, name, door))
-        .compose(this::published);
+        .compose(led -> registrar.deregister(requester, name, apiName))
+        .compose(this::awaitCatalog);
   }
 
   /**
-   * Removes an instance's drains, whichever APIs they were made through; see {@link ControlKeys}.
-   * Removing an operator's drain also requires permission for the override key.
+   * Removes an instance's drains, whichever APIs they were made through; see {@link
+   * OverrideWriter}. Removing an operator's drain also requires permission for the override key.
    */
-  public Future<ControlKeys.Undrain> undrain(Requester requester, InstanceName name) {
+  public Future<OverrideWriter.UndrainResult> undrain(Requester requester, InstanceName name) {
     return requireLeader()
         .compose(led -> requireWrite(requester, name))
         .compose(allowed -> controlKeys.undrain(requester, name))
-        .compose(this::published);
+        .compose(this::awaitCatalog);
   }
 
   /** Handles a heartbeat; see {@link InstanceRegistrar#renew}. */
@@ -183,7 +186,7 @@ public final class InstanceAccess {
 
     return requireLeader()
         .compose(led -> registrar.renewCheck(requester, name, checkId, state, reason))
-        .compose(this::published);
+        .compose(this::awaitCatalog);
   }
 
   /**
@@ -196,7 +199,7 @@ public final class InstanceAccess {
         : Future.succeededFuture();
   }
 
-  private <T> Future<T> published(T result) {
+  private <T> Future<T> awaitCatalog(T result) {
     return catalogue.current(loop).map(view -> result);
   }
 }

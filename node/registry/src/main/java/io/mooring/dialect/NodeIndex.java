@@ -13,7 +13,7 @@ import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.dialect.RegistryAccess.Named;
+import io.mooring.dialect.RegistryAccess.NamedInstance;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -147,16 +147,16 @@ public final class NodeIndex {
     }
 
     /** Returns the instances on a node, in key order. */
-    public List<Named> instancesOn(NodeName name) {
+    public List<NamedInstance> instancesOn(NodeName name) {
       Node node = nodes.get(name.key());
       if (node == null) {
         return List.of();
       }
-      List<Named> instances = new ArrayList<>();
+      List<NamedInstance> instances = new ArrayList<>();
       for (TreeCursor<ServiceName> all = node.instances.cursor(); all.next(); ) {
         Service service = Check.present(view.service(all.value()), "an indexed service");
         Instance instance = Check.present(service.instances().get(all.key()), "an indexed key");
-        instances.add(new Named(all.value(), instance));
+        instances.add(new NamedInstance(all.value(), instance));
       }
       return instances;
     }
@@ -224,7 +224,7 @@ public final class NodeIndex {
         view, nodes, new Revisions(namespaces, nodesOfServices, otherRevision, nodesRevision));
   }
 
-  private final class Changes implements CatalogueCursor.Follower {
+  private final class Changes implements CatalogueCursor.ChangeConsumer {
     final Set<ServiceName> shrunk = new HashSet<>();
     boolean hasGap;
 
@@ -237,7 +237,7 @@ public final class NodeIndex {
     public void changed(Change change) {
       ServiceName service = change.service();
       if (service.ofNodes()) {
-        naming.nodesOf(change).forEach(node -> recordChanged(node, change.revision()));
+        naming.nodesOf(change).forEach(node -> onNodeRecordChanged(node, change.revision()));
       } else {
         if (change.before() != null) {
           remove(service, change.before(), change.revision());
@@ -262,7 +262,7 @@ public final class NodeIndex {
     put(name, instancesOf(name).remove(instance.key()), revision);
   }
 
-  private void recordChanged(NodeName name, long revision) {
+  private void onNodeRecordChanged(NodeName name, long revision) {
     PersistentTree<ServiceName> instances = instancesOf(name);
     put(name, instances, revision);
     for (TreeCursor<ServiceName> all = instances.cursor(); all.next(); ) {

@@ -7,24 +7,24 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
-import io.mooring.catalogue.Control;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceCounts;
+import io.mooring.catalogue.InstanceFilter;
 import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.InstanceOverride;
 import io.mooring.catalogue.Namespace;
-import io.mooring.catalogue.Selection;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.catalogue.Tally;
 import io.mooring.catalogue.control.CatalogueService;
-import io.mooring.catalogue.control.ControlKeys;
 import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.catalogue.control.OverrideWriter;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
-import io.mooring.outage.Outages;
+import io.mooring.outage.OutageHistory;
 import io.mooring.raft.Availability;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
@@ -48,35 +48,37 @@ public final class RegistryAccess {
   public record Shared(
       Clock clock,
       Consensus consensus,
-      Outages outages,
+      OutageHistory outages,
       Catalogue catalogue,
       ProbePolicy policy,
-      Map<String, ControlKeys.Undrainer> undrainers,
+      Map<String, OverrideWriter.Undrainer> undrainers,
       ReaderPool readers) {}
 
   /** A catalog view, combined with the permissions of the caller who reads it. Thread-safe. */
-  public record Reading(CatalogueView view, CatalogueService.Reader reader, Selection selection) {
+  public record CatalogReading(
+      CatalogueView view, CatalogueService.AuthorizedCaller reader, InstanceFilter selection) {
 
-    private Reading(CatalogueView view, CatalogueService.Reader reader) {
-      this(view, reader, Selection.of(reader::mayRead));
+    private CatalogReading(CatalogueView view, CatalogueService.AuthorizedCaller reader) {
+      this(view, reader, InstanceFilter.of(reader::mayRead));
     }
 
     /** Returns the same caller's reading of a later view. */
-    public Reading at(CatalogueView later) {
-      return new Reading(later, reader, selection);
+    public CatalogReading at(CatalogueView later) {
+      return new CatalogReading(later, reader, selection);
     }
 
     /** Returns the services' instances that the caller may see. */
-    public List<Named> instances(List<Service> services) {
-      List<Named> all = new ArrayList<>();
+    public List<NamedInstance> instances(List<Service> services) {
+      List<NamedInstance> all = new ArrayList<>();
       for (Service service : services) {
-        selection.forEach(service, instance -> all.add(new Named(service.fullName(), instance)));
+        selection.forEach(
+            service, instance -> all.add(new NamedInstance(service.fullName(), instance)));
       }
       return all;
     }
 
     /** Counts the namespace's instances that the caller may see. */
-    public Tally count(Namespace namespace) {
+    public InstanceCounts count(Namespace namespace) {
       return selection.count(view.servicesOf(namespace));
     }
 
@@ -84,7 +86,7 @@ public final class RegistryAccess {
      * Returns the change as the caller sees it in the namespace, or null if none of it is visible.
      */
     public @Nullable Change visible(Change change, Namespace namespace) {
-      return selection.view(change, namespace, null);
+      return selection.filterChange(change, namespace, null);
     }
 
     /**
@@ -92,14 +94,14 @@ public final class RegistryAccess {
      * or the caller may not read it.
      */
     public String drainReason(Instance instance) {
-      Control control = instance.control();
+      InstanceOverride control = instance.override();
       boolean visible =
           control != null && control.drain() && reader.mayRead(Keys.key(control.key()).range());
       return control != null && visible ? control.reason() : "";
     }
 
     private boolean mayReadControls(Service service) {
-      String prefix = new InstanceName(service.fullName(), "").controlKey();
+      String prefix = new InstanceName(service.fullName(), "").overrideKey();
       return reader.mayRead(Keys.prefix(prefix).range());
     }
 
@@ -137,7 +139,7 @@ public final class RegistryAccess {
     public Version versionOf(List<Service> services) {
       boolean seesAll =
           services.stream()
-              .allMatch(service -> selection.hasAll(service) && mayReadControls(service));
+              .allMatch(service -> selection.matchesAll(service) && mayReadControls(service));
       List<Long> revisions = services.stream().map(Service::revision).toList();
       return new Version(revisions, view.shares().refillCount(), seesAll ? null : permissions());
     }
@@ -156,7 +158,7 @@ public final class RegistryAccess {
       List<Long> revisions, long refillCount, @Nullable Permissions permissions) {}
 
   /** An instance with the exact name of its service. */
-  public record Named(ServiceName service, Instance instance) {
+  public record NamedInstance(ServiceName service, Instance instance) {
     public InstanceName name() {
       return new InstanceName(service, instance.id());
     }
@@ -227,7 +229,7 @@ public final class RegistryAccess {
    * Returns whether this member is lagging, or has been without a leader for longer than an
    * election takes.
    */
-  public boolean hasLostLeader() {
+  public boolean isLeaderlessOrLagging() {
     return Availability.rejectsReads(member.consensus);
   }
 
@@ -265,24 +267,24 @@ public final class RegistryAccess {
    * Authenticates the requester and reads the catalog on its behalf. Fails while the catalog is
    * still loading.
    */
-  public Future<Reading> read(Requester requester, Consistency consistency) {
+  public Future<CatalogReading> read(Requester requester, Consistency consistency) {
     return service
-        .reader(requester.context())
+        .authenticateReader(requester.context())
         .compose(
             reader ->
-                caughtUp(requester, consistency)
+                awaitConsistency(requester, consistency)
                     .compose(done -> member.catalogue.current(loop))
-                    .map(view -> new Reading(loaded(view), reader)));
+                    .map(view -> new CatalogReading(requireLoaded(view), reader)));
   }
 
-  private Future<?> caughtUp(Requester requester, Consistency consistency) {
+  private Future<?> awaitConsistency(Requester requester, Consistency consistency) {
     return switch (consistency) {
       case LOCAL -> Future.succeededFuture();
       case LINEARIZABLE -> member.consensus.linearizable(loop, requester.context().deadlineNs());
     };
   }
 
-  private static CatalogueView loaded(CatalogueView view) {
+  private static CatalogueView requireLoaded(CatalogueView view) {
     if (!view.loaded()) {
       throw LOADING.exception();
     }
@@ -293,7 +295,7 @@ public final class RegistryAccess {
    * Percent-encodes {@code %} and {@code /}, so that the text can be used as a service name or
    * instance ID in a key.
    */
-  public static String segment(String text) {
+  public static String escapeSegment(String text) {
     return text.replace("%", "%25").replace("/", "%2F");
   }
 }

@@ -13,7 +13,7 @@ import io.mooring.raft.Consensus;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.LeaseService;
 import io.mooring.service.call.AccessControl;
-import io.mooring.service.call.PasswordLogins;
+import io.mooring.service.call.CredentialCache;
 import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
 import java.util.function.Supplier;
@@ -84,7 +84,7 @@ public final class StoreAccess {
     if (!access.enabled()) {
       return Future.succeededFuture();
     }
-    Supplier<Access> anyUser = () -> Access.need(Access.Need.USER);
+    Supplier<Access> anyUser = () -> Access.need(Access.Privilege.USER);
     return (requester.isCaughtUp()
             ? access.local(requester.context(), anyUser)
             : access.linearizable(requester.context(), anyUser))
@@ -104,7 +104,7 @@ public final class StoreAccess {
    */
   public Future<Boolean> isRoot(Requester requester) {
     return access
-        .local(requester.context(), () -> Access.need(Access.Need.ROOT))
+        .local(requester.context(), () -> Access.need(Access.Privilege.ROOT))
         .map(true)
         .otherwise(false);
   }
@@ -115,15 +115,15 @@ public final class StoreAccess {
    * to it after authentication is enabled.
    */
   public Future<String> user(Requester requester) {
-    PasswordLogins.Password password = requester.context().credentials().password();
+    CredentialCache.Password password = requester.context().credentials().password();
     return access
-        .local(requester.context(), () -> Access.need(Access.Need.USER))
+        .local(requester.context(), () -> Access.need(Access.Privilege.USER))
         .compose(view -> access.authenticate(requester.context()))
         .map(caller -> password == null ? caller.user() : password.user());
   }
 
   /** Revokes a lease. Errors are ignored, because the lease will expire anyway. */
-  public Future<Void> release(Requester requester, long leaseId) {
+  public Future<Void> revokeQuietly(Requester requester, long leaseId) {
     return leases
         .revoke(requester.context(), LeaseRevokeRequest.newBuilder().setID(leaseId).build())
         .onSuccess(ReplyBuffer::close)

@@ -44,12 +44,12 @@ final class CheckSchedule {
 
   /**
    * The scheduled tasks, by due time. Excludes tasks that were {@linkplain #pollDue polled} and
-   * have not been {@linkplain #plan rescheduled} yet.
+   * have not been {@linkplain #scheduleNext rescheduled} yet.
    */
-  private final TreeSet<CheckTask> waiting =
+  private final TreeSet<CheckTask> scheduled =
       new TreeSet<>(
           Comparator.comparingLong((CheckTask task) -> task.dueNs)
-              .thenComparingLong(task -> task.number));
+              .thenComparingLong(task -> task.sequence));
 
   private long nextNumber;
 
@@ -73,7 +73,7 @@ final class CheckSchedule {
   }
 
   /** Returns whether a change can affect the schedule. */
-  static boolean isConcerned(Change change) {
+  static boolean isRelevant(Change change) {
     return !change.instance().checks().isEmpty()
         || (change.before() != null && !change.before().checks().isEmpty());
   }
@@ -85,7 +85,7 @@ final class CheckSchedule {
   /**
    * Returns the largest number of consecutive results that any probe needs to change its status.
    */
-  int longestStreak() {
+  int maxConsecutiveResults() {
     return tasks.values().stream()
         .flatMap(List::stream)
         .map(task -> task.check.probe())
@@ -97,19 +97,19 @@ final class CheckSchedule {
   // Following the catalog.
 
   /** Catches up with the catalog, and returns the view that the tasks now reflect. */
-  CatalogueView follow(long nowNs) {
+  CatalogueView catchUp(long nowNs) {
     Set<InstanceName> changed = new HashSet<>();
-    CatalogueCursor.Follower follower =
-        new CatalogueCursor.Follower() {
+    CatalogueCursor.ChangeConsumer follower =
+        new CatalogueCursor.ChangeConsumer() {
           @Override
           public void reset(CatalogueView whole) {
             changed.addAll(tasks.keySet());
-            addChecked(whole, changed);
+            addInstancesWithChecks(whole, changed);
           }
 
           @Override
           public void changed(Change change) {
-            if (isConcerned(change)) {
+            if (isRelevant(change)) {
               changed.add(new InstanceName(change.service(), change.instance().id()));
             }
           }
@@ -120,7 +120,7 @@ final class CheckSchedule {
     return view;
   }
 
-  private static void addChecked(CatalogueView view, Set<InstanceName> names) {
+  private static void addInstancesWithChecks(CatalogueView view, Set<InstanceName> names) {
     for (Service service : view.servicesAndNodes()) {
       for (Instance instance : service.allInstances()) {
         if (!instance.checks().isEmpty()) {
@@ -136,7 +136,7 @@ final class CheckSchedule {
     if (instance != null) {
       for (HealthCheck check : instance.checks()) {
         if (needsTask(check)) {
-          CheckTask task = taskOf(name, check, before, nowNs);
+          CheckTask task = takeOrCreateTask(name, check, before, nowNs);
           task.instanceIsUp = instance.status() == Status.UP;
           after.add(task);
         }
@@ -144,7 +144,7 @@ final class CheckSchedule {
     }
     for (CheckTask gone : before) {
       gone.removed = true;
-      waiting.remove(gone);
+      scheduled.remove(gone);
       onRemoval.accept(gone);
     }
     tasks.compute(name, (same, old) -> after.isEmpty() ? null : after);
@@ -161,7 +161,7 @@ final class CheckSchedule {
    * Removes the check's existing task from {@code before} and returns it. A check that is new,
    * redefined or {@linkplain HealthCheck#restartCount restarted} gets a new task with fresh timers.
    */
-  private CheckTask taskOf(
+  private CheckTask takeOrCreateTask(
       InstanceName name, HealthCheck check, List<CheckTask> before, long nowNs) {
     for (CheckTask task : before) {
       if (task.check.differsOnlyInResults(check)) {
@@ -174,7 +174,7 @@ final class CheckSchedule {
       }
     }
     CheckTask task = new CheckTask(name, check, nextNumber++);
-    begin(task, nowNs);
+    restartTask(task, nowNs);
     return task;
   }
 
@@ -182,32 +182,32 @@ final class CheckSchedule {
 
   /** Restarts all timers, for a member that has just taken over the checks. */
   void restart(long nowNs) {
-    for (CheckTask task : List.copyOf(waiting)) {
-      waiting.remove(task);
-      begin(task, nowNs);
+    for (CheckTask task : List.copyOf(scheduled)) {
+      scheduled.remove(task);
+      restartTask(task, nowNs);
     }
   }
 
-  private void begin(CheckTask task, long nowNs) {
-    task.forgetResults(nowNs);
-    task.spread = false;
+  private void restartTask(CheckTask task, long nowNs) {
+    task.resetResults(nowNs);
+    task.jittered = false;
     if (task.check.probe() == null) {
       add(task, task.removalNs());
     } else if (task.check.state() == HealthCheck.State.PENDING) {
       add(task, nowNs);
     } else {
-      plan(task, nowNs, Long.MAX_VALUE);
+      scheduleNext(task, nowNs, Long.MAX_VALUE);
     }
   }
 
   /** Returns whether any task is due by the given time. */
   boolean hasDue(long byNs) {
-    return !waiting.isEmpty() && waiting.first().dueNs <= byNs;
+    return !scheduled.isEmpty() && scheduled.first().dueNs <= byNs;
   }
 
   /** Removes and returns the most overdue task, or null if none is due. */
   @Nullable CheckTask pollDue(long nowNs) {
-    return hasDue(nowNs) ? waiting.pollFirst() : null;
+    return hasDue(nowNs) ? scheduled.pollFirst() : null;
   }
 
   /**
@@ -216,7 +216,7 @@ final class CheckSchedule {
    * @param latestNs an upper bound for a probe's due time, even if that is before its interval has
    *     elapsed
    */
-  void plan(CheckTask task, long nowNs, long latestNs) {
+  void scheduleNext(CheckTask task, long nowNs, long latestNs) {
     Probe probe = task.check.probe();
     if (probe == null) {
       add(task, Math.max(task.removalNs(), nowNs + REMOVAL_RETRY_NS));
@@ -224,12 +224,12 @@ final class CheckSchedule {
     }
     long intervalNs = task.intervalNs();
     long dueNs;
-    if (task.spread) {
+    if (task.jittered) {
       long missed = Math.max(0, nowNs - task.dueNs) / intervalNs;
       dueNs = task.dueNs + (missed + 1) * intervalNs;
     } else {
       dueNs = nowNs + 1 + random.nextLong(intervalNs);
-      task.spread = true;
+      task.jittered = true;
     }
     add(task, Math.min(dueNs, latestNs));
   }
@@ -237,7 +237,7 @@ final class CheckSchedule {
   private void add(CheckTask task, long dueNs) {
     task.dueNs = dueNs;
     if (!task.removed) {
-      waiting.add(task);
+      scheduled.add(task);
     }
   }
 }

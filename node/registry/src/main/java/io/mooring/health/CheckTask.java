@@ -15,7 +15,7 @@ final class CheckTask {
   final InstanceName instance;
 
   /** Breaks ties between tasks with the same due time. */
-  final long number;
+  final long sequence;
 
   // Copied from the catalog.
   HealthCheck check;
@@ -34,24 +34,24 @@ final class CheckTask {
   long dueNs;
 
   /** Whether {@link #dueNs} already includes the task's random offset within its interval. */
-  boolean spread;
+  boolean jittered;
 
   /** Whether the latest probe failed on this member but passed on another. */
   boolean overruled;
 
   /** Whether any probe has received a response since this member took over the checks. */
-  boolean hasAnswered;
+  boolean hasResponded;
 
   /** The number of failures that had no effect because the check was already critical. */
   int repeatedFailures;
 
-  private int passesInARow;
-  private int failuresInARow;
+  private int consecutivePasses;
+  private int consecutiveFailures;
 
-  CheckTask(InstanceName instance, HealthCheck check, long number) {
+  CheckTask(InstanceName instance, HealthCheck check, long sequence) {
     this.instance = instance;
     this.check = check;
-    this.number = number;
+    this.sequence = sequence;
   }
 
   boolean isCritical() {
@@ -59,8 +59,8 @@ final class CheckTask {
   }
 
   /** Returns whether the check is critical because its instance is unresponsive. */
-  boolean isKnownSilent() {
-    return new Verdict(check.state(), check.reason()).isSilence();
+  boolean isKnownUnresponsive() {
+    return new ProbeResult(check.state(), check.reason()).isUnresponsive();
   }
 
   /** Returns the probe's interval. */
@@ -78,31 +78,31 @@ final class CheckTask {
   }
 
   /** Returns whether one more failure would reach the probe's threshold of consecutive failures. */
-  boolean failsWithNext(Probe probe) {
-    return failuresInARow + 1 >= probe.failures();
+  boolean nextFailureReachesThreshold(Probe probe) {
+    return consecutiveFailures + 1 >= probe.failures();
   }
 
   /**
    * Records a result, and returns whether the probe's threshold of consecutive passes or failures
    * has been reached.
    */
-  boolean count(Verdict result, Probe probe) {
+  boolean recordResult(ProbeResult result, Probe probe) {
     if (result.isCritical()) {
-      passesInARow = 0;
-      failuresInARow = Math.min(probe.failures(), failuresInARow + 1);
-      return failuresInARow == probe.failures();
+      consecutivePasses = 0;
+      consecutiveFailures = Math.min(probe.failures(), consecutiveFailures + 1);
+      return consecutiveFailures == probe.failures();
     }
-    failuresInARow = 0;
-    passesInARow = Math.min(probe.passes(), passesInARow + 1);
-    return passesInARow == probe.passes();
+    consecutiveFailures = 0;
+    consecutivePasses = Math.min(probe.passes(), consecutivePasses + 1);
+    return consecutivePasses == probe.passes();
   }
 
   /** Discards the recorded results, which may have been superseded by another member's. */
-  void forgetResults(long nowNs) {
+  void resetResults(long nowNs) {
     criticalSinceNs = nowNs;
     overruled = false;
-    hasAnswered = false;
-    passesInARow = 0;
-    failuresInARow = 0;
+    hasResponded = false;
+    consecutivePasses = 0;
+    consecutiveFailures = 0;
   }
 }

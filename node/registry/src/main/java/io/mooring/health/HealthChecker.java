@@ -4,16 +4,16 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.base.OpenFiles;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueCursor;
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
-import io.mooring.outage.HoldPolicy;
-import io.mooring.registry.leader.Duties;
+import io.mooring.outage.DeferralPolicy;
 import io.mooring.registry.leader.LeaderTask;
+import io.mooring.registry.leader.TaskAssignment;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -29,17 +29,17 @@ import org.jspecify.annotations.Nullable;
  * cannot probe.
  *
  * <pre>
- *  CheckSchedule    is the check due?
+ *  CheckSchedule       is the check due?
  *    ▼
- *  ProbeQueue       is a slot free?
+ *  ProbeQueue          is a slot free?
  *    ▼
- *  Prober           probe the instance
+ *  Prober              probe the instance
  *    ▼
- *  Witnesses        have other members confirm a failure
+ *  IndirectProbes      have other members confirm a failure
  *    ▼
- *  CheckTask        enough consecutive results?
+ *  CheckTask           enough consecutive results?
  *    ▼
- *  SilentChecks     does the expiry guard defer the change?
+ *  UnresponsiveChecks  does the expiry guard defer the change?
  *    ▼
  *  write the new status
  * </pre>
@@ -54,7 +54,7 @@ final class HealthChecker implements LeaderTask.Duty {
    * Once a check is critical, another member confirms one in this many of the failures that would
    * otherwise have no effect.
    */
-  private static final int SECOND_OPINION_EVERY = 3;
+  private static final int CONFIRM_EVERY = 3;
 
   /**
    * Probes start in batches at multiples of this interval, because a wakeup costs as much as a
@@ -72,9 +72,9 @@ final class HealthChecker implements LeaderTask.Duty {
   private final ProbePolicy policy;
   private final Prober prober;
   private final CheckMeter meter;
-  private final Witnesses witnesses;
-  private final SilentChecks silent;
-  private final RegistryVerticle.Holds holds;
+  private final IndirectProbes indirectProbes;
+  private final UnresponsiveChecks unresponsive;
+  private final RegistryVerticle.GuardParts holds;
   private final CatalogueCursor cursor;
   private final CatalogueCursor nodeCursor;
   private final CheckSchedule schedule;
@@ -87,7 +87,7 @@ final class HealthChecker implements LeaderTask.Duty {
       RegistryVerticle.Parts parts,
       InstanceRegistrar registrar,
       Prober prober,
-      SilentChecks silent) {
+      UnresponsiveChecks unresponsive) {
     this.loop = loop;
     this.clock = parts.clock();
     this.catalogue = parts.catalogue();
@@ -95,16 +95,18 @@ final class HealthChecker implements LeaderTask.Duty {
     this.policy = parts.policy();
     this.prober = prober;
     this.meter = parts.meter();
-    this.witnesses = new Witnesses(loop, parts.cluster());
-    this.silent = silent;
+    this.indirectProbes = new IndirectProbes(loop, parts.cluster());
+    this.unresponsive = unresponsive;
     this.holds = parts.holds();
     this.cursor = new CatalogueCursor(catalogue);
     this.nodeCursor = cursor.ofNodes();
     SplittableRandom random = new SplittableRandom(parts.cluster().memberId());
-    this.schedule = new CheckSchedule(cursor, nodeCursor, !policy.isOff(), random, silent::forget);
-    Duties duties = parts.cluster().duties();
+    this.schedule =
+        new CheckSchedule(cursor, nodeCursor, !policy.isDisabled(), random, unresponsive::forget);
+    TaskAssignment duties = parts.cluster().duties();
     this.leadership =
-        new LeaderTask(loop, () -> duties.termOf(Duties.PROBES), this::periodNs, this);
+        new LeaderTask(
+            loop, () -> duties.termIfResponsible(TaskAssignment.PROBES), this::periodNs, this);
   }
 
   /**
@@ -112,8 +114,8 @@ final class HealthChecker implements LeaderTask.Duty {
    * loop.
    */
   void open() {
-    cursor.onRelevantChange(loop, CheckSchedule::isConcerned, this::wake);
-    nodeCursor.onRelevantChange(loop, CheckSchedule::isConcerned, this::wake);
+    cursor.onRelevantChange(loop, CheckSchedule::isRelevant, this::wake);
+    nodeCursor.onRelevantChange(loop, CheckSchedule::isRelevant, this::wake);
     wake();
   }
 
@@ -124,7 +126,7 @@ final class HealthChecker implements LeaderTask.Duty {
   }
 
   private void wake() {
-    schedule.follow(clock.nowNs());
+    schedule.catchUp(clock.nowNs());
     leadership.wake();
     if (queue.isEmpty()) {
       List<Promise<Void>> idle = List.copyOf(awaitingIdle);
@@ -143,7 +145,7 @@ final class HealthChecker implements LeaderTask.Duty {
   @Override
   public Future<?> tick() {
     long nowNs = clock.nowNs();
-    schedule.follow(nowNs);
+    schedule.catchUp(nowNs);
     for (CheckTask due; (due = schedule.pollDue(nowNs)) != null; ) {
       queue.add(due);
     }
@@ -154,8 +156,8 @@ final class HealthChecker implements LeaderTask.Duty {
 
   @Override
   public void stop() {
-    queue.drain().forEach(task -> schedule.plan(task, clock.nowNs(), Long.MAX_VALUE));
-    silent.clear();
+    queue.drain().forEach(task -> schedule.scheduleNext(task, clock.nowNs(), Long.MAX_VALUE));
+    unresponsive.clear();
     meter.delayNs = 0;
   }
 
@@ -185,7 +187,7 @@ final class HealthChecker implements LeaderTask.Duty {
                         + done.cause().getMessage());
               }
               queue.release(task);
-              schedule.plan(task, clock.nowNs(), silent.holdEndsNs(task));
+              schedule.scheduleNext(task, clock.nowNs(), unresponsive.deferralEndNs(task));
               if (!awaitingIdle.isEmpty()) {
                 loop.execute(this::wake);
               }
@@ -200,24 +202,24 @@ final class HealthChecker implements LeaderTask.Duty {
     if (probe == null) {
       return removeIfDue(task);
     }
-    return prober.probe(probe).compose(own -> judge(task, probe, own));
+    return prober.probe(probe).compose(own -> handleLocalResult(task, probe, own));
   }
 
-  private Future<Void> judge(CheckTask task, Probe probe, Verdict own) {
+  private Future<Void> handleLocalResult(CheckTask task, Probe probe, ProbeResult own) {
     (own.isCritical() ? meter.failed : meter.passed).increment();
     if (!leadership.isOnDuty()) {
       return Future.succeededFuture(); // another member has taken over
     }
-    observe(task, own);
+    trackResponsiveness(task, own);
     if (!own.isCritical()) {
       task.overruled = false;
-      return count(task, probe, own);
+      return applyResult(task, probe, own);
     }
-    if (!needsWitness(task, probe)) {
-      var unused = task.count(own, probe); // below the threshold, or already critical
+    if (!needsConfirmation(task, probe)) {
+      var unused = task.recordResult(own, probe); // below the threshold, or already critical
       return Future.succeededFuture();
     }
-    return witnesses
+    return indirectProbes
         .confirm(probe, own)
         .compose(
             confirmed -> {
@@ -225,59 +227,59 @@ final class HealthChecker implements LeaderTask.Duty {
               if (task.overruled) {
                 meter.overruled.increment();
               }
-              return count(task, probe, confirmed);
+              return applyResult(task, probe, confirmed);
             });
   }
 
-  private void observe(CheckTask task, Verdict result) {
-    if (result.isSilence()) {
-      silent.observeSilence(task, schedule.follow(clock.nowNs()));
+  private void trackResponsiveness(CheckTask task, ProbeResult result) {
+    if (result.isUnresponsive()) {
+      unresponsive.recordUnresponsive(task, schedule.catchUp(clock.nowNs()));
     } else {
-      task.hasAnswered = true;
-      silent.forget(task);
+      task.hasResponded = true;
+      unresponsive.forget(task);
     }
   }
 
   /** Decides whether another member must confirm a probe that failed on this member. */
-  private boolean needsWitness(CheckTask task, Probe probe) {
+  private boolean needsConfirmation(CheckTask task, Probe probe) {
     if (task.overruled) {
       return true; // local results are unreliable, so count the other members' results
     }
-    if (!task.failsWithNext(probe)) {
+    if (!task.nextFailureReachesThreshold(probe)) {
       return false;
     }
     boolean hasEffect = !task.isCritical() || task.isRemovalDue(clock.nowNs());
     // The instance may have recovered, and be unreachable only from this member.
-    return hasEffect || ++task.repeatedFailures % SECOND_OPINION_EVERY == 0;
+    return hasEffect || ++task.repeatedFailures % CONFIRM_EVERY == 0;
   }
 
   /** Records a pass or a confirmed failure, and applies any resulting status change or removal. */
-  private Future<Void> count(CheckTask task, Probe probe, Verdict result) {
+  private Future<Void> applyResult(CheckTask task, Probe probe, ProbeResult result) {
     if (!leadership.isOnDuty()) {
       return Future.succeededFuture();
     }
-    observe(task, result);
-    if (!task.count(result, probe)) {
+    trackResponsiveness(task, result);
+    if (!task.recordResult(result, probe)) {
       return Future.succeededFuture();
     }
     if (result.state() == task.check.state()) {
       return removeIfDue(task);
     }
-    if (!silent.mayBeHeld(task)) {
-      return write(task, result);
+    if (!unresponsive.mayDefer(task)) {
+      return writeStatus(task, result);
     }
     return kindOf(task)
         .compose(
             kind ->
-                !leadership.isOnDuty() || silent.holds(task, kind)
+                !leadership.isOnDuty() || unresponsive.shouldDefer(task, kind)
                     ? Future.succeededFuture()
-                    : write(task, result));
+                    : writeStatus(task, result));
   }
 
   /** Reads the store to determine whether a lock depends on the check. */
-  private Future<HoldPolicy.Kind> kindOf(CheckTask task) {
+  private Future<DeferralPolicy.Kind> kindOf(CheckTask task) {
     String checkId = task.check.id();
-    Supplier<HoldPolicy.Kind> read =
+    Supplier<DeferralPolicy.Kind> read =
         () ->
             holds
                 .dependents()
@@ -285,17 +287,17 @@ final class HealthChecker implements LeaderTask.Duty {
     return holds.readers().submit(loop, read, EtcdError.TOO_MANY_REQUESTS);
   }
 
-  private Future<Void> write(CheckTask task, Verdict result) {
+  private Future<Void> writeStatus(CheckTask task, ProbeResult result) {
     return edit(
         task,
         (stored, check) ->
             check.state() == result.state()
                 ? stored
-                : stored.put(check.with(result.state(), result.reason())));
+                : stored.put(check.withResult(result.state(), result.reason())));
   }
 
   private Future<Void> removeIfDue(CheckTask task) {
-    if (silent.protectsFromRemoval(task)) {
+    if (unresponsive.protectsFromRemoval(task)) {
       task.criticalSinceNs = clock.nowNs();
     }
     if (!task.isRemovalDue(clock.nowNs())) {
@@ -312,9 +314,10 @@ final class HealthChecker implements LeaderTask.Duty {
    * Edits the instance if it still has the check, and waits until the write has reached the
    * catalog.
    */
-  private Future<Void> edit(CheckTask task, BiFunction<Draft, HealthCheck, @Nullable Draft> edit) {
+  private Future<Void> edit(
+      CheckTask task, BiFunction<InstanceDraft, HealthCheck, @Nullable InstanceDraft> edit) {
     HealthCheck known = task.check;
-    Requester member = registrar.member();
+    Requester member = registrar.memberRequester();
     member.context().markHealthCheck();
     return registrar
         .edit(
@@ -322,7 +325,7 @@ final class HealthChecker implements LeaderTask.Duty {
             task.instance,
             stored -> {
               HealthCheck check = stored == null ? null : stored.check(known.id());
-              return stored != null && check != null && check.continues(known)
+              return stored != null && check != null && check.hasSameTarget(known)
                   ? edit.apply(stored, check)
                   : stored;
             })
@@ -336,12 +339,12 @@ final class HealthChecker implements LeaderTask.Duty {
    * Returns the number of probe rounds needed to change any status, plus one for the change to take
    * effect.
    */
-  int rounds() {
-    return schedule.isEmpty() ? 1 : schedule.longestStreak() + 1;
+  int roundsToChangeStatus() {
+    return schedule.isEmpty() ? 1 : schedule.maxConsecutiveResults() + 1;
   }
 
   /** Returns a future that completes when no check is running or due. */
-  Future<Void> idle() {
+  Future<Void> whenIdle() {
     Promise<Void> idle = loop.promise();
     var unused =
         catalogue

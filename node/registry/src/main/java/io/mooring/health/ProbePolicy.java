@@ -9,7 +9,7 @@ import io.mooring.base.LogThrottle;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Probe;
-import io.mooring.config.Network;
+import io.mooring.config.IpNetwork;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.net.dial.HostResolver;
 import io.vertx.core.Context;
@@ -40,18 +40,18 @@ public final class ProbePolicy {
   /**
    * The "this host" network, and the cloud metadata services whose addresses are not link-local.
    */
-  private static final List<Network> FORBIDDEN =
+  private static final List<IpNetwork> FORBIDDEN =
       Stream.of("0.0.0.0/8", "100.100.100.200", "168.63.129.16", "fd00:ec2::254", "fd20:ce::254")
-          .map(text -> Check.present(Network.parse(text), "a network"))
+          .map(text -> Check.present(IpNetwork.parse(text), "a network"))
           .toList();
 
-  private final List<Network> networks;
+  private final List<IpNetwork> networks;
   private final Set<Integer> ownPorts;
   private final Supplier<MemberTable> members;
   private final HostResolver resolver;
   private final AtomicReference<@Nullable Members> known = new AtomicReference<>();
   private final LogThrottle warnings = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
-  private final LogThrottle refusals = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
+  private final LogThrottle rejections = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
 
   /** The hosts in a member table, and the ports that must not be probed on any of them. */
   private record Members(MemberTable table, Set<String> hosts, Set<Integer> ports) {}
@@ -63,7 +63,7 @@ public final class ProbePolicy {
    *     them too
    */
   public ProbePolicy(
-      List<Network> networks,
+      List<IpNetwork> networks,
       Set<Integer> ownPorts,
       Supplier<MemberTable> members,
       HostResolver resolver) {
@@ -73,7 +73,7 @@ public final class ProbePolicy {
     this.resolver = resolver;
   }
 
-  boolean isOff() {
+  boolean isDisabled() {
     return networks.isEmpty();
   }
 
@@ -81,25 +81,25 @@ public final class ProbePolicy {
    * Validates the probes of a registration. If any probe is forbidden, this logs a warning and
    * fails with an error for the client. A host name that does not resolve yet is accepted.
    */
-  public Future<?> admit(Context context, List<HealthCheck> checks) {
+  public Future<?> validateProbes(Context context, List<HealthCheck> checks) {
     List<Future<?>> all = new ArrayList<>();
     for (HealthCheck check : checks) {
       Probe probe = check.probe();
       if (probe != null) {
         all.add(
-            addresses(context, probe.target())
+            resolveAllowed(context, probe.target())
                 .recover(
                     cause ->
                         cause instanceof NotProbedException
-                            ? Future.failedFuture(refuse(cause))
+                            ? Future.failedFuture(reject(cause))
                             : Future.succeededFuture()));
       }
     }
     return Future.all(all);
   }
 
-  private EtcdException refuse(Throwable cause) {
-    warn(refusals, "rejected a registration: " + cause.getMessage());
+  private EtcdException reject(Throwable cause) {
+    warn(rejections, "rejected a registration: " + cause.getMessage());
     return new TransportError(Code.FAILED_PRECONDITION, "mooring: " + cause.getMessage())
         .exception();
   }
@@ -122,8 +122,8 @@ public final class ProbePolicy {
    * @return the allowed addresses; fails with a {@link NotProbedException} if there are none, or
    *     with the resolver's error
    */
-  Future<List<InetAddress>> addresses(Context context, Endpoint target) {
-    if (isOff()) {
+  Future<List<InetAddress>> resolveAllowed(Context context, Endpoint target) {
+    if (isDisabled()) {
       return Future.failedFuture(
           new NotProbedException(
               "health check probes are disabled; set --health-check-networks to enable them"));
@@ -139,22 +139,22 @@ public final class ProbePolicy {
   private List<InetAddress> allowed(
       Endpoint target, List<InetAddress> resolved, Predicate<InetAddress> isMember) {
     List<InetAddress> allowed = new ArrayList<>(1);
-    String refusal = null;
+    String rejection = null;
     for (InetAddress address : resolved) {
-      String own = refusal(address, isMember);
+      String own = rejection(address, isMember);
       if (own == null) {
         allowed.add(address);
-      } else if (refusal == null) {
-        refusal = own;
+      } else if (rejection == null) {
+        rejection = own;
       }
     }
     if (allowed.isEmpty()) {
-      throw new NotProbedException("probing " + target.address() + " is not allowed: " + refusal);
+      throw new NotProbedException("probing " + target.address() + " is not allowed: " + rejection);
     }
     return allowed;
   }
 
-  private @Nullable String refusal(InetAddress given, Predicate<InetAddress> isMember) {
+  private @Nullable String rejection(InetAddress given, Predicate<InetAddress> isMember) {
     InetAddress address = unmapped(given);
     if (address.isLinkLocalAddress()
         || address.isAnyLocalAddress()
@@ -168,7 +168,7 @@ public final class ProbePolicy {
     return isMember.test(address) ? "the port belongs to a cluster member" : null;
   }
 
-  private static boolean isIn(List<Network> networks, InetAddress address) {
+  private static boolean isIn(List<IpNetwork> networks, InetAddress address) {
     return networks.stream().anyMatch(network -> network.contains(address));
   }
 

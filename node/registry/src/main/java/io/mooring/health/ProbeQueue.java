@@ -28,7 +28,7 @@ final class ProbeQueue {
   private static final int FACTOR = 4;
 
   /** The service name for the lane of unresponsive checks. No real service has an empty name. */
-  private static final String SILENT = "";
+  private static final String UNRESPONSIVE_LANE = "";
 
   private record LaneName(Namespace namespace, String service) {}
 
@@ -48,7 +48,7 @@ final class ProbeQueue {
   private final Map<LaneName, Lane> lanes = new HashMap<>();
 
   /** The lanes that have a waiting task, in round-robin order. */
-  private final Set<Lane> turns = new LinkedHashSet<>();
+  private final Set<Lane> roundRobin = new LinkedHashSet<>();
 
   private final Map<CheckTask, Lane> running = new HashMap<>();
   private final Map<Namespace, Integer> runningByNamespace = new HashMap<>();
@@ -59,11 +59,12 @@ final class ProbeQueue {
 
   /** Adds a task that is due. */
   void add(CheckTask task) {
-    String service = task.isKnownSilent() ? SILENT : task.instance.service().name();
+    String service =
+        task.isKnownUnresponsive() ? UNRESPONSIVE_LANE : task.instance.service().name();
     LaneName name = new LaneName(task.instance.service().namespace(), service);
     Lane lane = lanes.computeIfAbsent(name, Lane::new);
     lane.due.add(task);
-    turns.add(lane);
+    roundRobin.add(lane);
   }
 
   /**
@@ -73,7 +74,7 @@ final class ProbeQueue {
   List<CheckTask> admit() {
     List<CheckTask> admitted = new ArrayList<>();
     // No slot is freed during this call, so a lane that gets no slot now need not be visited again.
-    for (Queue<Lane> round = new ArrayDeque<>(turns); !round.isEmpty(); ) {
+    for (Queue<Lane> round = new ArrayDeque<>(roundRobin); !round.isEmpty(); ) {
       Lane lane = round.remove();
       if (!hasSlot(lane)) {
         continue;
@@ -83,9 +84,9 @@ final class ProbeQueue {
       running.put(task, lane);
       runningByNamespace.merge(lane.name.namespace, 1, Integer::sum);
       admitted.add(task);
-      turns.remove(lane);
+      roundRobin.remove(lane);
       if (!lane.due.isEmpty()) {
-        turns.add(lane);
+        roundRobin.add(lane);
         round.add(lane);
       }
     }
@@ -111,12 +112,12 @@ final class ProbeQueue {
   /** Removes and returns the tasks that have not started. */
   List<CheckTask> drain() {
     List<CheckTask> drained = new ArrayList<>();
-    for (Lane lane : turns) {
+    for (Lane lane : roundRobin) {
       drained.addAll(lane.due);
       lane.due.clear();
       dropIfUnused(lane);
     }
-    turns.clear();
+    roundRobin.clear();
     return drained;
   }
 
@@ -128,7 +129,7 @@ final class ProbeQueue {
 
   /** Returns whether any task is waiting for a slot. */
   boolean hasWaiting() {
-    return !turns.isEmpty();
+    return !roundRobin.isEmpty();
   }
 
   /** Returns whether no task is waiting or running. */
@@ -139,7 +140,7 @@ final class ProbeQueue {
   /** Returns how long the most overdue task has been waiting, or 0 if none is waiting. */
   long delayNs(long nowNs) {
     long delayNs = 0;
-    for (Lane lane : turns) {
+    for (Lane lane : roundRobin) {
       delayNs = Math.max(delayNs, nowNs - lane.due.element().dueNs);
     }
     return delayNs;

@@ -84,17 +84,17 @@ final class Prober {
   private static final long DETECTOR_PERIOD_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** A combination of options that requires its own Vert.x HTTP client. */
-  private record Kind(boolean http2, boolean tls, boolean verify) {}
+  private record ClientKind(boolean http2, boolean tls, boolean verify) {}
 
   private final VertxLoop loop;
   private final Vertx vertx;
   private final ProbePolicy policy;
   private final PauseDetector pauses;
-  private final Map<Kind, HttpClientAgent> clients = new HashMap<>();
+  private final Map<ClientKind, HttpClientAgent> clients = new HashMap<>();
   private @Nullable NetClient sockets;
 
   /** The number of probes in flight. The pause detector runs only while this is positive. */
-  private int attempts;
+  private int inFlight;
 
   /**
    * The clients that the prober creates are closed when the event loop's verticle is undeployed.
@@ -107,19 +107,19 @@ final class Prober {
   }
 
   /** Returns the result within the probe's timeout, or fails with a {@link NotProbedException}. */
-  Future<Verdict> probe(Probe probe) {
+  Future<ProbeResult> probe(Probe probe) {
     return new Attempt(probe).start();
   }
 
   /** One run of a probe, including its redirects. */
   private final class Attempt {
     private final Probe first;
-    private final Promise<Verdict> result = loop.promise();
+    private final Promise<ProbeResult> result = loop.promise();
     private @Nullable HttpConnection connection;
     private Loop.@Nullable Timer timeout;
-    private Verdict atTimeout;
+    private ProbeResult resultOnTimeout;
     private int redirects;
-    private boolean repeated;
+    private boolean retried;
 
     // The event loop's clock and its total pause time when the attempt started.
     private long startNs;
@@ -127,11 +127,11 @@ final class Prober {
 
     Attempt(Probe probe) {
       first = probe;
-      atTimeout = Verdict.timedOut(probe.timeoutMs());
+      resultOnTimeout = ProbeResult.timedOut(probe.timeoutMs());
     }
 
-    Future<Verdict> start() {
-      if (attempts++ == 0) {
+    Future<ProbeResult> start() {
+      if (inFlight++ == 0) {
         pauses.start(() -> {});
       }
       begin();
@@ -140,7 +140,7 @@ final class Prober {
           .andThen(
               done -> {
                 cancelTimeout();
-                if (--attempts == 0) {
+                if (--inFlight == 0) {
                   pauses.stop();
                 }
                 close();
@@ -151,7 +151,7 @@ final class Prober {
       startNs = loop.nowNs();
       pausedAtStartNs = pauses.pausedNs();
       redirects = 0;
-      awaitTimeout();
+      scheduleTimeout();
       send(first).onComplete(result::tryComplete, this::failed);
     }
 
@@ -159,14 +159,14 @@ final class Prober {
       return pauses.pausedNs() - pausedAtStartNs;
     }
 
-    private void awaitTimeout() {
+    private void scheduleTimeout() {
       cancelTimeout();
-      long attentiveNs = loop.nowNs() - startNs - pausedNs();
-      long remainingNs = TimeUnit.MILLISECONDS.toNanos(first.timeoutMs()) - attentiveNs;
+      long unpausedNs = loop.nowNs() - startNs - pausedNs();
+      long remainingNs = TimeUnit.MILLISECONDS.toNanos(first.timeoutMs()) - unpausedNs;
       if (remainingNs > 0) {
-        timeout = loop.timer(remainingNs, this::awaitTimeout);
+        timeout = loop.timer(remainingNs, this::scheduleTimeout);
       } else {
-        result.tryComplete(atTimeout);
+        result.tryComplete(resultOnTimeout);
       }
     }
 
@@ -193,7 +193,7 @@ final class Prober {
       }
       if (cause instanceof NotProbedException && redirects > 0) {
         result.tryComplete(
-            Verdict.critical("redirected to an address that is not allowed for probes"));
+            ProbeResult.critical("redirected to an address that is not allowed for probes"));
       } else if (cause instanceof NotProbedException) {
         result.tryFail(cause);
       } else if (cause instanceof HostResolver.BusyException
@@ -201,30 +201,32 @@ final class Prober {
           || cause instanceof BindException) {
         result.tryFail(
             new NotProbedException("the member has run out of sockets or DNS lookups for probes"));
-      } else if (!repeated && !ConnectFailure.isRefused(cause) && pausedNs() >= NOTABLE_PAUSE_NS) {
+      } else if (!retried
+          && !ConnectFailure.isConnectionRefused(cause)
+          && pausedNs() >= NOTABLE_PAUSE_NS) {
         // Retry once, because Vert.x's and the server's timeouts don't account for the pause.
-        repeated = true;
+        retried = true;
         close();
         begin();
       } else {
-        result.tryComplete(verdictOf(cause));
+        result.tryComplete(resultOf(cause));
       }
     }
 
-    private Future<Verdict> send(Probe probe) {
+    private Future<ProbeResult> send(Probe probe) {
       Endpoint target = probe.target();
       return policy
-          .addresses(loop.context(), target)
+          .resolveAllowed(loop.context(), target)
           .compose(addresses -> send(probe, target, addresses));
     }
 
-    private Future<Verdict> send(Probe probe, Endpoint target, List<InetAddress> addresses) {
+    private Future<ProbeResult> send(Probe probe, Endpoint target, List<InetAddress> addresses) {
       if (result.future().isComplete()) {
         return result.future();
       }
       SocketAddress address =
           SocketAddress.inetSocketAddress(new InetSocketAddress(addresses.get(0), target.port()));
-      Future<Verdict> verdict =
+      Future<ProbeResult> verdict =
           switch (target.scheme()) {
             case "tcp" -> tcp(address);
             case "grpc", "grpcs" ->
@@ -240,7 +242,7 @@ final class Prober {
                       : Future.failedFuture(cause));
     }
 
-    private Future<Verdict> tcp(SocketAddress address) {
+    private Future<ProbeResult> tcp(SocketAddress address) {
       if (sockets == null) {
         sockets = vertx.createNetClient();
       }
@@ -248,7 +250,7 @@ final class Prober {
           .connect(
               new ConnectOptions().setRemoteAddress(address).setTimeout((int) first.timeoutMs()))
           .onSuccess(NetSocket::close)
-          .map(Verdict.PASSING);
+          .map(ProbeResult.PASSING);
     }
 
     private Future<HttpClientConnection> connect(
@@ -258,7 +260,8 @@ final class Prober {
       String host = tls && !options.serverName().isEmpty() ? options.serverName() : target.host();
       return clients
           .computeIfAbsent(
-              new Kind(target.scheme().startsWith("grpc"), tls, options.verify()), this::newClient)
+              new ClientKind(target.scheme().startsWith("grpc"), tls, options.verify()),
+              this::newClient)
           .connect(
               new HttpConnectOptions()
                   .setServer(address)
@@ -278,7 +281,7 @@ final class Prober {
               });
     }
 
-    private HttpClientAgent newClient(Kind kind) {
+    private HttpClientAgent newClient(ClientKind kind) {
       return vertx.createHttpClient(
           new HttpClientOptions()
               .setProtocolVersion(kind.http2 ? HttpVersion.HTTP_2 : HttpVersion.HTTP_1_1)
@@ -292,7 +295,7 @@ final class Prober {
               .setVerifyHost(kind.verify));
     }
 
-    private Future<Verdict> http(HttpClientConnection open, Probe probe) {
+    private Future<ProbeResult> http(HttpClientConnection open, Probe probe) {
       Probe.Options options = probe.options();
       RequestOptions request =
           new RequestOptions()
@@ -303,10 +306,10 @@ final class Prober {
       options.headers().forEach(request::putHeader);
       return open.request(request)
           .compose(sent -> options.body().isEmpty() ? sent.send() : sent.send(options.body()))
-          .compose(response -> judge(probe, response));
+          .compose(response -> evaluateHttpResponse(probe, response));
     }
 
-    private Future<Verdict> judge(Probe probe, HttpClientResponse response) {
+    private Future<ProbeResult> evaluateHttpResponse(Probe probe, HttpClientResponse response) {
       int status = response.statusCode();
       String location = response.getHeader(HttpHeaders.LOCATION);
       response.exceptionHandler(lost -> {});
@@ -314,19 +317,19 @@ final class Prober {
         close();
         Probe next = Redirects.follow(probe, location);
         return next == null || ++redirects > MAX_REDIRECTS
-            ? Future.succeededFuture(Verdict.critical("cannot follow the redirects"))
+            ? Future.succeededFuture(ProbeResult.critical("cannot follow the redirects"))
             : send(next);
       }
-      atTimeout =
+      resultOnTimeout =
           status / 100 == 2
-              ? Verdict.PASSING
-              : new Verdict(
+              ? ProbeResult.PASSING
+              : new ProbeResult(
                   status == 429 ? HealthCheck.State.WARNING : HealthCheck.State.CRITICAL,
                   "HTTP " + status);
-      return body(response, 0).map(atTimeout).otherwise(atTimeout);
+      return body(response, 0).map(resultOnTimeout).otherwise(resultOnTimeout);
     }
 
-    private Future<Verdict> grpc(HttpClientConnection open, Probe probe) {
+    private Future<ProbeResult> grpc(HttpClientConnection open, Probe probe) {
       byte[] message =
           HealthCheckRequest.newBuilder()
               .setService(probe.path().substring(1))
@@ -347,7 +350,8 @@ final class Prober {
                           .appendInt(message.length)
                           .appendBytes(message)))
           .compose(
-              response -> body(response, MAX_GRPC_BYTES).map(body -> judgeGrpc(response, body)));
+              response ->
+                  body(response, MAX_GRPC_BYTES).map(body -> evaluateGrpcResponse(response, body)));
     }
   }
 
@@ -383,12 +387,12 @@ final class Prober {
     return read.future();
   }
 
-  private static Verdict judgeGrpc(HttpClientResponse response, Buffer body) {
+  private static ProbeResult evaluateGrpcResponse(HttpClientResponse response, Buffer body) {
     String code =
         Objects.requireNonNullElse(
             response.getTrailer("grpc-status"), String.valueOf(response.getHeader("grpc-status")));
     if (!code.equals("0")) {
-      return Verdict.critical(
+      return ProbeResult.critical(
           code.matches("[0-9]{1,2}") ? "gRPC status " + code : "not a gRPC response");
     }
     try {
@@ -397,30 +401,30 @@ final class Prober {
                   body.getBytes(Math.min(GRPC_PREFIX_BYTES, body.length()), body.length()))
               .getStatus();
       return status == HealthCheckResponse.ServingStatus.SERVING
-          ? Verdict.PASSING
-          : Verdict.critical("gRPC health " + status);
+          ? ProbeResult.PASSING
+          : ProbeResult.critical("gRPC health " + status);
     } catch (InvalidProtocolBufferException e) {
-      return Verdict.critical("not a gRPC response");
+      return ProbeResult.critical("not a gRPC response");
     }
   }
 
-  private static Verdict verdictOf(Throwable cause) {
+  private static ProbeResult resultOf(Throwable cause) {
     if (cause instanceof UnknownHostException) {
-      return Verdict.UNRESOLVED;
+      return ProbeResult.UNRESOLVED;
     }
-    if (ConnectFailure.isRefused(cause)) {
-      return Verdict.critical("connection refused");
+    if (ConnectFailure.isConnectionRefused(cause)) {
+      return ProbeResult.critical("connection refused");
     }
-    if (isUnanswered(cause) || isUnanswered(cause.getCause())) {
-      return Verdict.UNREACHABLE;
+    if (isUnreachable(cause) || isUnreachable(cause.getCause())) {
+      return ProbeResult.UNREACHABLE;
     }
-    return Verdict.critical(
+    return ProbeResult.critical(
         cause instanceof SSLException
             ? "the TLS handshake failed"
             : "the connection closed without a valid response");
   }
 
-  private static boolean isUnanswered(@Nullable Throwable cause) {
+  private static boolean isUnreachable(@Nullable Throwable cause) {
     return cause instanceof ConnectException
         || cause instanceof NoRouteToHostException
         || cause instanceof TimeoutException

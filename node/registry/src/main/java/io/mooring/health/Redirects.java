@@ -46,11 +46,11 @@ final class Redirects {
       // Headers may contain credentials, so they must not be sent to another server.
       Probe.Options elsewhere =
           new Probe.Options("GET", Map.of(), "", true, probe.options().verify(), "");
-      Probe next = probe.at(url, elsewhere);
+      Probe next = probe.withUrl(url, elsewhere);
       if (probe.isOnBehalfOfTarget()) {
         next = next.onBehalfOf(from.host()); // a server addressed as localhost redirects there
       }
-      return next.target().equals(from) ? next.at(next.url(), probe.options()) : next;
+      return next.target().equals(from) ? next.withUrl(next.url(), probe.options()) : next;
     } catch (URISyntaxException | IllegalArgumentException malformed) {
       return null;
     }

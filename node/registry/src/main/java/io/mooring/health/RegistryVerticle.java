@@ -4,25 +4,25 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.storage.MvccEngine;
-import io.mooring.base.Dangers;
+import io.mooring.base.HealthWarnings;
 import io.mooring.base.OpenFiles;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Dependents;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.control.InstanceRegistrar;
-import io.mooring.catalogue.control.OrphanedControls;
+import io.mooring.catalogue.control.OrphanedOverrideSweeper;
 import io.mooring.catalogue.control.Reconciler;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.auth.Access;
 import io.mooring.outage.GuardedPrefix;
-import io.mooring.outage.Outages;
+import io.mooring.outage.OutageHistory;
 import io.mooring.read.ReaderPool;
-import io.mooring.registry.leader.Duties;
 import io.mooring.registry.leader.MemberSurvey;
 import io.mooring.registry.leader.RegistrySettings;
-import io.mooring.service.inquiry.Inquiries;
+import io.mooring.registry.leader.TaskAssignment;
+import io.mooring.service.inquiry.PeerQueries;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
@@ -33,9 +33,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the registry's background tasks: the {@link Reconciler}, {@link OrphanedControls}, the
- * {@link HealthChecker} and the {@link MemberSurvey}. It has a dedicated event loop if probes are
- * enabled.
+ * Runs the registry's background tasks: the {@link Reconciler}, {@link OrphanedOverrideSweeper},
+ * the {@link HealthChecker} and the {@link MemberSurvey}. It has a dedicated event loop if probes
+ * are enabled.
  */
 public final class RegistryVerticle extends VerticleBase {
 
@@ -52,8 +52,8 @@ public final class RegistryVerticle extends VerticleBase {
       Function<Loop, InstanceRegistrar> registrars,
       CheckMeter meter,
       RegistrySettings settings,
-      Holds holds,
-      Dangers dangers) {}
+      GuardParts holds,
+      HealthWarnings warnings) {}
 
   /**
    * What the expiry guard needs in order to defer probe failures.
@@ -61,9 +61,9 @@ public final class RegistryVerticle extends VerticleBase {
    * @param prefixes the expiry guard's prefixes; if there are none, no failure is deferred
    * @param engine supplies the live storage engine, which only reader threads may read
    */
-  public record Holds(
+  public record GuardParts(
       List<GuardedPrefix> prefixes,
-      Outages outages,
+      OutageHistory outages,
       Dependents dependents,
       ReaderPool readers,
       Supplier<MvccEngine> engine) {}
@@ -71,25 +71,26 @@ public final class RegistryVerticle extends VerticleBase {
   private record Started(
       Loop loop,
       Reconciler reconciler,
-      OrphanedControls orphans,
+      OrphanedOverrideSweeper orphans,
       HealthChecker checker,
       Prober prober,
       MemberSurvey survey) {}
 
   private final Parts parts;
-  private final SilentChecks silent;
-  private final Dangers.Danger settingsDiffer;
+  private final UnresponsiveChecks unresponsive;
+  private final HealthWarnings.HealthWarning settingsDiffer;
   private volatile @Nullable Started started;
 
   /** The number of probes in flight on behalf of other members. */
-  private int witnessing;
+  private int peerProbesInFlight;
 
   public RegistryVerticle(Parts parts) {
     this.parts = parts;
-    this.silent = new SilentChecks(parts.clock, parts.holds, parts.meter, parts.dangers);
-    this.settingsDiffer = MemberSurvey.declareIn(parts.dangers);
-    if (!parts.policy.isOff()) {
-      parts.cluster.duties().offer(Duties.PROBES);
+    this.unresponsive =
+        new UnresponsiveChecks(parts.clock, parts.holds, parts.meter, parts.warnings);
+    this.settingsDiffer = MemberSurvey.declareWarning(parts.warnings);
+    if (!parts.policy.isDisabled()) {
+      parts.cluster.duties().offer(TaskAssignment.PROBES);
     }
   }
 
@@ -102,8 +103,8 @@ public final class RegistryVerticle extends VerticleBase {
         new Started(
             loop,
             new Reconciler(loop, registrar, parts.catalogue.reconcileQueue()),
-            new OrphanedControls(loop, parts.clock, parts.catalogue, registrar),
-            new HealthChecker(loop, parts, registrar, prober, silent),
+            new OrphanedOverrideSweeper(loop, parts.clock, parts.catalogue, registrar),
+            new HealthChecker(loop, parts, registrar, prober, unresponsive),
             prober,
             new MemberSurvey(loop, parts.cluster, parts.settings, settingsDiffer));
     all.reconciler.start();
@@ -131,26 +132,26 @@ public final class RegistryVerticle extends VerticleBase {
    * members, subject to this member's own policy. Both fail until the verticle has started, by
    * which time the compatibility APIs have offered their duties.
    */
-  public void addTo(Inquiries inquiries) {
-    inquiries.answer(
+  public void addTo(PeerQueries inquiries) {
+    inquiries.register(
         MemberSurvey.TOPIC,
-        Access.Need.ROOT,
-        (call, none) -> onLoop(call.loop(), all -> Future.succeededFuture(all.survey.answer())));
-    inquiries.answer(
-        Witnesses.TOPIC,
-        Access.Need.ROOT,
-        (call, probe) -> onLoop(call.loop(), all -> witness(all.prober, Probe.parse(probe))));
+        Access.Privilege.ROOT,
+        (call, none) -> onLoop(call.loop(), all -> Future.succeededFuture(all.survey.respond())));
+    inquiries.register(
+        IndirectProbes.TOPIC,
+        Access.Privilege.ROOT,
+        (call, probe) -> onLoop(call.loop(), all -> probeForPeer(all.prober, Probe.parse(probe))));
   }
 
-  private Future<JsonObject> witness(Prober prober, Probe probe) {
-    if (witnessing >= OpenFiles.MAX_PROBES) {
+  private Future<JsonObject> probeForPeer(Prober prober, Probe probe) {
+    if (peerProbesInFlight >= OpenFiles.MAX_PROBES) {
       return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
     }
-    witnessing++;
+    peerProbesInFlight++;
     return prober
         .probe(probe)
-        .andThen(done -> witnessing--)
-        .map(Witnesses::toJson)
+        .andThen(done -> peerProbesInFlight--)
+        .map(IndirectProbes::toJson)
         .recover(
             cause ->
                 Future.failedFuture(
@@ -169,26 +170,26 @@ public final class RegistryVerticle extends VerticleBase {
         all ->
             all.survey
                 .refresh()
-                .compose(known -> all.checker.idle())
-                .map(idle -> all.checker.rounds()));
+                .compose(known -> all.checker.whenIdle())
+                .map(idle -> all.checker.roundsToChangeStatus()));
   }
 
   /** Completes when all due probes have run and their results have been applied. */
-  public Future<Void> probed(Loop caller) {
-    return onLoop(caller, all -> all.checker.idle());
+  public Future<Void> whenProbed(Loop caller) {
+    return onLoop(caller, all -> all.checker.whenIdle());
   }
 
   /** Completes when everything that this member has applied has taken effect on the instances. */
-  public Future<Void> settled(Loop caller) {
+  public Future<Void> whenSettled(Loop caller) {
     return onLoop(
         caller,
         all ->
             parts
                 .catalogue
                 .current(all.loop)
-                .compose(view -> all.reconciler.idle())
+                .compose(view -> all.reconciler.whenIdle())
                 .compose(idle -> all.orphans.sweepIfDue())
-                .compose(swept -> all.checker.idle()));
+                .compose(swept -> all.checker.whenIdle()));
   }
 
   private <T> Future<T> onLoop(Loop caller, Function<Started, Future<T>> work) {

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class CatalogueCursorTest implements CatalogueReader, CatalogueCursor.Follower {
+class CatalogueCursorTest implements CatalogueReader, CatalogueCursor.ChangeConsumer {
 
   private final Keys keys = new Keys();
   private final List<Runnable> listeners = new ArrayList<>();
@@ -89,9 +89,9 @@ class CatalogueCursorTest implements CatalogueReader, CatalogueCursor.Follower {
     publish("b", "c", "d");
     assertThat(cursor.seekAfter(view, revision)).isTrue();
     capacity = 2;
-    assertThat(cursor.isAt(cursor.deliver(this))).isFalse();
+    assertThat(cursor.isCaughtUp(cursor.deliver(this))).isFalse();
     capacity = 9;
-    assertThat(cursor.isAt(cursor.deliver(this))).isTrue();
+    assertThat(cursor.isCaughtUp(cursor.deliver(this))).isTrue();
     cursor.rewind();
     cursor.deliver(this);
     assertThat(delivered).containsExactly("b", "c", "d", "reset to 4");

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Limits;
-import io.mooring.client.internal.ControlValue;
+import io.mooring.client.internal.OverrideValue;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import io.mooring.machine.mvcc.KeyRange;
@@ -62,7 +62,7 @@ class CatalogueIndexTest {
 
     assertThat(instances(keys.view()))
         .containsExactly("pay h:1 DRAINED", "pay h:1 DRAINED", "pay h:2 UP");
-    assertThat(keys.view().service(ServiceName.of("pay")).tally().with(Status.DRAINED))
+    assertThat(keys.view().service(ServiceName.of("pay")).tally().count(Status.DRAINED))
         .isEqualTo(2);
     assertThat(keys.view().service(ServiceName.of("pay")).upInstances())
         .extracting(Instance::weight)
@@ -91,7 +91,7 @@ class CatalogueIndexTest {
     for (int i = 0; i < Limits.CATALOGUE_CHANGES / 2 + 1; i++) {
       keys.put("/skydns/a/b", "{'host':'h'}").delete("/skydns/a/b");
     }
-    History history = keys.view().history();
+    ChangeHistory history = keys.view().history();
 
     assertThat(history.start()).isEqualTo(2);
     assertThat(history.completeAfter()).isEqualTo(3);
@@ -163,12 +163,12 @@ class CatalogueIndexTest {
   void servicesAreFoundInAnyCase() {
     Keys keys = new Keys().register("pay", "h:1").register("Pay", "h:1").register("PAYx", "h:1");
     keys.register("PAY", "h:1").put("/namespaces/a/services/pAy/1", Keys.own("pAy", "h:1", ""));
-    assertThat(keys.view().servicesInAnyCase(ServiceName.of("pAY")))
+    assertThat(keys.view().servicesIgnoringCase(ServiceName.of("pAY")))
         .map(Service::name)
         .containsExactly("PAY", "Pay", "pay");
 
     CatalogueView view = keys.delete("/services/PAY/h:1").delete("/services/pay/h:1").view();
-    assertThat(view.servicesInAnyCase(ServiceName.of("pay")))
+    assertThat(view.servicesIgnoringCase(ServiceName.of("pay")))
         .map(Service::name)
         .containsExactly("Pay");
     assertThat(view.spellings().size()).isEqualTo(3);
@@ -191,10 +191,10 @@ class CatalogueIndexTest {
 
   @Test
   void editingAControlKeyKeepsItsWeight() {
-    String drained = ControlValue.drained("{\"weight\":10}", "ana", "disk", "now");
-    assertThat(ControlValue.undrained(drained)).isEqualTo("{\"weight\":10}");
-    assertThat(ControlValue.undrained(ControlValue.drained("junk", "", "", ""))).isEmpty();
-    assertThat(ControlValue.undrained("junk")).isEqualTo("junk");
+    String drained = OverrideValue.drained("{\"weight\":10}", "ana", "disk", "now");
+    assertThat(OverrideValue.undrained(drained)).isEqualTo("{\"weight\":10}");
+    assertThat(OverrideValue.undrained(OverrideValue.drained("junk", "", "", ""))).isEmpty();
+    assertThat(OverrideValue.undrained("junk")).isEqualTo("junk");
   }
 
   @Test

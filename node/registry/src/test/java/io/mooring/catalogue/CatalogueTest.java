@@ -157,7 +157,7 @@ class CatalogueTest {
     leader.engine.close();
 
     assertThat(instances(view)).containsExactly("pay arrives UP", "pay stays UP");
-    assertThat(view.skipped().size() + view.controls().size()).isZero();
+    assertThat(view.skipped().size() + view.overrides().size()).isZero();
     assertThat(changes(view).stream().skip(known))
         .containsExactly("leaves UP>", "stays DRAINED>UP", "arrives >UP");
     assertThat(view.history().completeAfter()).isEqualTo(leader.driver.view().revision());
@@ -298,7 +298,7 @@ class CatalogueTest {
     register(store, "a");
     store.run();
     assertThat(current().incomplete()).isFalse();
-    assertThat(current().controls().get(Keys.bytes(Keys.control("pay", "gone0")))).isNull();
+    assertThat(current().overrides().get(Keys.bytes(Keys.control("pay", "gone0")))).isNull();
 
     register(store, "gone0");
     store.run();

@@ -30,7 +30,7 @@ final class Keys {
   }
 
   static String control(String service, String id) {
-    return new InstanceName(ServiceName.of(service), id).controlKey();
+    return new InstanceName(ServiceName.of(service), id).overrideKey();
   }
 
   /** Returns a value as the Java client writes it. */
@@ -72,7 +72,7 @@ final class Keys {
 
   /** Returns {@code id BEFORE>AFTER} for each change, with the statuses. */
   static List<String> changes(CatalogueView view) {
-    History history = view.history();
+    ChangeHistory history = view.history();
     return LongStream.range(history.start(), history.end())
         .mapToObj(history::get)
         .map(it -> it.instance().id() + " " + status(it.before()) + ">" + status(it.after()))

@@ -31,10 +31,10 @@ class RetentionTest {
     retention.observe(11);
     unixMs += stepDays * DAY_MS;
 
-    assertThat(afterDays(6).covers(11, mark)).isFalse();
+    assertThat(afterDays(6).hasExpired(11, mark)).isFalse();
     Retention.Cutoff cutoff = afterDays(1);
-    assertThat(cutoff.covers(11, mark)).isTrue();
-    assertThat(cutoff.covers(12, mark)).isFalse();
+    assertThat(cutoff.hasExpired(11, mark)).isTrue();
+    assertThat(cutoff.hasExpired(12, mark)).isFalse();
   }
 
   @ParameterizedTest
@@ -44,13 +44,13 @@ class RetentionTest {
     retention.observe(10);
     unixMs += stepDays * DAY_MS;
 
-    assertThat(afterDays(2).covers(10, mark)).isFalse();
-    assertThat(afterDays(1).covers(10, mark)).isTrue();
+    assertThat(afterDays(2).hasExpired(10, mark)).isFalse();
+    assertThat(afterDays(1).hasExpired(10, mark)).isTrue();
   }
 
   @Test
   void anInheritedMarkThatLooksOldGetsAGracePeriod() {
-    assertThat(retention.observe(10).covers(10, Instant.EPOCH)).isFalse();
-    assertThat(afterDays(1).covers(10, Instant.EPOCH)).isTrue();
+    assertThat(retention.observe(10).hasExpired(10, Instant.EPOCH)).isFalse();
+    assertThat(afterDays(1).hasExpired(10, Instant.EPOCH)).isTrue();
   }
 }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Counts what a change costs while many watchers wait for something else. */
-class SubscriptionsTest implements CatalogueCursor.Follower {
+class SubscriptionsTest implements CatalogueCursor.ChangeConsumer {
 
   private final CatalogueFixture catalogue = new CatalogueFixture();
   private final SimScheduler clock = new SimScheduler(1);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.catalogue.Endpoint;
-import io.mooring.config.Network;
+import io.mooring.config.IpNetwork;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.net.dial.HostResolver;
 import io.netty.util.NetUtil;
@@ -60,10 +60,10 @@ class ProbePolicyTest {
                 Stream.of(HOSTS.get(name).split(" "))
                     .map(NetUtil::createInetAddressFromIpAddressString)
                     .toList());
-    List<Network> allowed =
-        Stream.of(networks.split(" ")).map(Network::parse).filter(Objects::nonNull).toList();
+    List<IpNetwork> allowed =
+        Stream.of(networks.split(" ")).map(IpNetwork::parse).filter(Objects::nonNull).toList();
     return new ProbePolicy(allowed, Set.of(8600), () -> MEMBERS, resolver)
-        .addresses(vertx.getOrCreateContext(), Endpoint.parse(target))
+        .resolveAllowed(vertx.getOrCreateContext(), Endpoint.parse(target))
         .map(addresses -> addresses.stream().map(NetUtil::toAddressString).toList().toString())
         .otherwise(Throwable::getMessage)
         .await();
@@ -102,6 +102,6 @@ class ProbePolicyTest {
   @ParameterizedTest
   @ValueSource(strings = {"10.0.0.0/33", "10.0.0.0/", "db/8", "10.0.0/8", "::/129", "10.0.0.0/-1"})
   void aMalformedNetworkIsNone(String text) {
-    assertThat(Network.parse(text)).isNull();
+    assertThat(IpNetwork.parse(text)).isNull();
   }
 }

@@ -19,7 +19,7 @@ class ProbeQueueTest {
   private final ProbeQueue queue = new ProbeQueue(SLOTS);
   private long number;
 
-  private CheckTask add(String namespace, String service, Verdict stored) {
+  private CheckTask add(String namespace, String service, ProbeResult stored) {
     CheckTask task =
         new CheckTask(
             new InstanceName(new ServiceName(Namespace.of(namespace), service), "i" + number),
@@ -33,11 +33,11 @@ class ProbeQueueTest {
   @Covers({"G3", "G9"})
   void aServiceThatHangsLeavesSlotsToOtherServicesAndNamespaces() {
     for (int i = 0; i < HANGING; i++) {
-      add("test", "gone", Verdict.PASSING);
+      add("test", "gone", ProbeResult.PASSING);
     }
     assertThat(queue.admit()).hasSize(762);
-    CheckTask neighbour = add("test", "pay", Verdict.PASSING);
-    CheckTask other = add("default", "pay", Verdict.PASSING);
+    CheckTask neighbour = add("test", "pay", ProbeResult.PASSING);
+    CheckTask other = add("default", "pay", ProbeResult.PASSING);
     assertThat(queue.admit()).containsExactly(neighbour, other);
   }
 
@@ -46,29 +46,29 @@ class ProbeQueueTest {
     int running = 0;
     for (String namespace : List.of("one", "two", "three")) {
       for (int i = 0; i < HANGING; i++) {
-        add(namespace, "gone-" + i, Verdict.PASSING);
+        add(namespace, "gone-" + i, ProbeResult.PASSING);
       }
       running += queue.admit().size();
     }
     assertThat(running).isLessThan(SLOTS);
-    CheckTask other = add("default", "pay", Verdict.PASSING);
+    CheckTask other = add("default", "pay", ProbeResult.PASSING);
     assertThat(queue.admit()).containsExactly(other);
   }
 
   @Test
   void checksThatAreKnownToHangDelayNoOtherOfTheirServices() {
     for (int i = 0; i < HANGING; i++) {
-      add("test", "service-" + i, Verdict.timedOut(10_000));
+      add("test", "service-" + i, ProbeResult.timedOut(10_000));
     }
     assertThat(queue.admit()).hasSize(762);
-    CheckTask healthy = add("test", "service-2999", Verdict.PASSING);
+    CheckTask healthy = add("test", "service-2999", ProbeResult.PASSING);
     assertThat(queue.admit()).containsExactly(healthy);
   }
 
   @Test
   void everyTaskRunsOnceAndNothingStays() {
     for (int i = 0; i < HANGING; i++) {
-      add("n" + i % 3, "s" + i % 7, Verdict.PASSING);
+      add("n" + i % 3, "s" + i % 7, ProbeResult.PASSING);
     }
     int started = 0;
     for (int round = 0; round < 3; round++) {

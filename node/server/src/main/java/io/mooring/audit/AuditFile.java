@@ -9,7 +9,7 @@ import io.mooring.api.os.FileModes;
 import io.mooring.api.util.Threads;
 import io.mooring.base.IoReason;
 import io.mooring.base.MemoryAccount;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -53,7 +53,7 @@ public final class AuditFile implements AutoCloseable {
    * How long lines accumulate before a write, so that a busy member does not open the file for each
    * one.
    */
-  private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long BATCH_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** Interval between attempts to report dropped lines while no new lines arrive. */
   private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
@@ -88,7 +88,7 @@ public final class AuditFile implements AutoCloseable {
   /**
    * Creates the file if it is missing, and starts the writer thread.
    *
-   * @throws StartException if the file cannot be opened
+   * @throws StartupException if the file cannot be opened
    */
   public static AuditFile open(
       Path path, MemoryAccount memory, LongSupplier unixMillis, String threadName) {
@@ -96,14 +96,14 @@ public final class AuditFile implements AutoCloseable {
     try {
       file.openChannel().close();
     } catch (IOException e) {
-      throw new StartException(refusal(path, IoReason.of(e)));
+      throw new StartupException(openFailureMessage(path, IoReason.of(e)));
     }
     file.start();
     return file;
   }
 
   /** Returns the startup error message for an audit log that cannot be opened. */
-  public static String refusal(Path path, String reason) {
+  public static String openFailureMessage(Path path, String reason) {
     return "audit-log: cannot append to %s (%s); its directory must exist and be writable"
         .formatted(path, reason);
   }
@@ -159,7 +159,7 @@ public final class AuditFile implements AutoCloseable {
   private void writeUntilClosed() {
     while (!closing) {
       if (memory.usedBytes() > 0) {
-        LockSupport.parkNanos(GATHER_NS);
+        LockSupport.parkNanos(BATCH_DELAY_NS);
       } else if (dropped.get() > droppedAndReported) {
         LockSupport.parkNanos(RETRY_NS);
       } else {

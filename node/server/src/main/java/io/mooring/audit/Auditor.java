@@ -14,9 +14,9 @@ import io.mooring.machine.auth.Caller;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
+import io.mooring.service.call.CallOrigin;
+import io.mooring.service.call.CredentialCache;
 import io.mooring.service.call.Credentials;
-import io.mooring.service.call.Origin;
-import io.mooring.service.call.PasswordLogins;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With authentication enabled, calls without valid credentials are not recorded. They change
  * nothing, and unauthenticated clients could otherwise flood the queue to hide a change. Only wrong
- * passwords are recorded, rate-limited by {@link FailedLogins}.
+ * passwords are recorded, rate-limited by {@link FailedLoginLimiter}.
  */
 public final class Auditor {
 
@@ -41,9 +41,9 @@ public final class Auditor {
    *
    * @param leasedKeys whether to record lease grants and revocations, and every put with a lease
    */
-  public record Log(AuditFile file, boolean leasedKeys, FailedLogins failedLogins) {
+  public record Log(AuditFile file, boolean leasedKeys, FailedLoginLimiter failedLogins) {
     public Log(AuditFile file, boolean leasedKeys) {
-      this(file, leasedKeys, new FailedLogins(file));
+      this(file, leasedKeys, new FailedLoginLimiter(file));
     }
   }
 
@@ -60,8 +60,8 @@ public final class Auditor {
           EtcdError.STOPPED);
 
   private final AuditFile file;
-  private final Changes changes;
-  private final FailedLogins failedLogins;
+  private final AuditChanges changes;
+  private final FailedLoginLimiter failedLogins;
   private final AccessControl access;
   private final Supplier<View> view;
 
@@ -74,18 +74,18 @@ public final class Auditor {
     this.failedLogins = log.failedLogins();
     this.view = view;
     this.file = log.file();
-    this.changes = new Changes(log.leasedKeys());
+    this.changes = new AuditChanges(log.leasedKeys());
     this.access = access;
   }
 
   /** Records a command once its outcome is known or the wait for it has failed. */
   @SuppressWarnings("ReferenceEquality") // Origin.FORWARDED is a sentinel.
   public void proposed(CallContext context, Command command, Future<Outcome> outcome) {
-    Origin origin = context.origin();
-    if (origin == Origin.FORWARDED) {
+    CallOrigin origin = context.origin();
+    if (origin == CallOrigin.FORWARDED) {
       return;
     }
-    if (origin instanceof Administration administration) {
+    if (origin instanceof AdminCallOrigin administration) {
       administration.proposed = true;
     }
     record(new Author(origin, userOf(context, command)), command, outcome);
@@ -99,20 +99,21 @@ public final class Auditor {
     record(
         new Author(null, Future.succeededFuture("")),
         command,
-        outcome.compose(Auditor::unlessRefused));
+        outcome.compose(Auditor::failIfRejected));
   }
 
-  private static Future<Outcome> unlessRefused(Outcome outcome) {
-    WireError refusal = outcome.refusal();
-    return refusal == null
+  private static Future<Outcome> failIfRejected(Outcome outcome) {
+    WireError rejection = outcome.rejection();
+    return rejection == null
         ? Future.succeededFuture(outcome)
-        : Future.failedFuture(refusal.exception());
+        : Future.failedFuture(rejection.exception());
   }
 
   private void record(Author author, Command command, Future<Outcome> outcome) {
     outcome.onComplete(
         result -> {
-          JsonObject change = changes.describe(command, result.result(), isRefusal(result.cause()));
+          JsonObject change =
+              changes.describe(command, result.result(), isRejection(result.cause()));
           if (change != null) {
             write(author, change, result);
           }
@@ -124,11 +125,11 @@ public final class Auditor {
    * anything, because it is rejected first, is executed by the leader, or needs no command. The
    * call produces one line either way.
    *
-   * @param change the description from {@link Changes} to record if there is no proposal
+   * @param change the description from {@link AuditChanges} to record if there is no proposal
    */
   public <T> Future<T> administer(
       CallContext context, JsonObject change, Supplier<Future<T>> call) {
-    Administration administration = new Administration(Check.present(context.origin(), "origin"));
+    AdminCallOrigin administration = new AdminCallOrigin(Check.present(context.origin(), "origin"));
     context.setOrigin(administration);
     boolean needsLogin = access.enabled();
     Future<String> user =
@@ -155,14 +156,14 @@ public final class Auditor {
    *
    * @param failure why the login failed; overload and timeouts are not recorded
    */
-  public void loginFailed(Loop loop, Origin origin, String name, Throwable failure) {
+  public void loginFailed(Loop loop, CallOrigin origin, String name, Throwable failure) {
     boolean wrong =
         EtcdException.is(failure, EtcdError.AUTH_FAILED)
             || EtcdException.is(failure, EtcdError.NO_PASSWORD_USER);
     if (wrong && failedLogins.admit(loop)) {
       write(
           new Author(origin, Future.succeededFuture("")),
-          Changes.ofUser("login", name),
+          AuditChanges.ofUser("login", name),
           Future.failedFuture(failure));
     }
   }
@@ -172,7 +173,7 @@ public final class Auditor {
    * unauthenticated.
    */
   private Future<String> userOf(CallContext context, Command command) {
-    Origin origin = context.origin();
+    CallOrigin origin = context.origin();
     if (origin == null) {
       return Future.succeededFuture("");
     }
@@ -185,7 +186,7 @@ public final class Auditor {
     }
     // The member is acting as root on behalf of a client. Record the change even if the client's
     // token has expired or its password has changed since the permission check.
-    PasswordLogins.Password password = origin.credentials().password();
+    CredentialCache.Password password = origin.credentials().password();
     if (password != null) {
       return Future.succeededFuture(password.user());
     }
@@ -196,9 +197,9 @@ public final class Auditor {
   }
 
   private void write(Author author, JsonObject change, AsyncResult<?> result) {
-    Changes.nameMember(change, author.members);
+    AuditChanges.addMemberName(change, author.members);
     if (result.failed()) {
-      Changes.omitUnknownUser(change, author.users);
+      AuditChanges.omitUnknownUser(change, author.users);
     }
     // An unauthenticated write can succeed if authentication is disabled concurrently.
     Future<String> known = result.succeeded() ? author.user.otherwise("") : author.user;
@@ -206,7 +207,7 @@ public final class Auditor {
         user -> {
           JsonObject line =
               file.newLine()
-                  .put("user", KeyText.of(user))
+                  .put("user", KeyEscaper.of(user))
                   .put("address", author.address)
                   .put("call", author.call)
                   .mergeIn(change);
@@ -219,14 +220,14 @@ public final class Auditor {
     if (failure == null) {
       line.put("result", "ok");
     } else if (failure instanceof EtcdException known) {
-      line.put("result", isRefusal(known) ? "refused" : "unknown")
-          .put("error", KeyText.of(known.error().text()));
+      line.put("result", isRejection(known) ? "refused" : "unknown")
+          .put("error", KeyEscaper.of(known.error().text()));
     } else {
       line.put("result", "unknown");
     }
   }
 
-  private static boolean isRefusal(@Nullable Throwable failure) {
+  private static boolean isRejection(@Nullable Throwable failure) {
     return failure instanceof EtcdException known && !isOutcomeUnknown(known.error());
   }
 
@@ -252,7 +253,7 @@ public final class Auditor {
 
     final AuthTable users = view.get().auth();
 
-    Author(@Nullable Origin origin, Future<String> user) {
+    Author(@Nullable CallOrigin origin, Future<String> user) {
       this.user = user;
       this.address = origin == null ? "" : origin.clientAddress();
       this.call = origin == null ? "internal" : origin.callName();
@@ -263,11 +264,11 @@ public final class Auditor {
    * The origin of a call run by {@link #administer}. Tracks whether a proposal has already recorded
    * the call.
    */
-  private static final class Administration implements Origin {
-    private final Origin call;
+  private static final class AdminCallOrigin implements CallOrigin {
+    private final CallOrigin call;
     boolean proposed;
 
-    Administration(Origin call) {
+    AdminCallOrigin(CallOrigin call) {
       this.call = call;
     }
 

@@ -129,7 +129,7 @@ public final class JwtKeys {
       return keys;
     } catch (RuntimeException unusable) {
       Path file = privateKey == null ? publicKey : privateKey;
-      throw refuse(file, "cannot be used with " + algorithm + ": " + whyUnusable(verifying));
+      throw invalidKey(file, "cannot be used with " + algorithm + ": " + whyUnusable(verifying));
     }
   }
 
@@ -155,7 +155,7 @@ public final class JwtKeys {
     try {
       byte[] secret = Files.readAllBytes(file);
       if (secret.length == 0) {
-        throw refuse(file, "must not be empty");
+        throw invalidKey(file, "must not be empty");
       }
       return Buffer.buffer(secret);
     } catch (IOException e) {
@@ -176,9 +176,9 @@ public final class JwtKeys {
     if (privateFile != null) {
       PrivateKeyInfo signing = privateKeyIn(privateFile);
       AsymmetricKeyParameter counterpart = publicKeyOf(signing, privateFile);
-      checkFits(counterpart, algorithm, privateFile);
+      checkKeyType(counterpart, algorithm, privateFile);
       if (verifying != null && !Arrays.equals(encode(verifying), encode(counterpart))) {
-        throw refuse(publicFile, "is not the public key of " + privateFile);
+        throw invalidKey(publicFile, "is not the public key of " + privateFile);
       }
       verifying = counterpart;
       options.addPubSecKey(
@@ -195,20 +195,20 @@ public final class JwtKeys {
     if (firstKeyIn(file) instanceof PrivateKeyInfo key) {
       return key;
     }
-    throw refuse(file, "must contain an unencrypted private key in PEM format");
+    throw invalidKey(file, "must contain an unencrypted private key in PEM format");
   }
 
   private static AsymmetricKeyParameter publicKeyIn(Path file, String algorithm) {
     if (!(firstKeyIn(file) instanceof SubjectPublicKeyInfo info)) {
-      throw refuse(file, "must contain a public key or a certificate in PEM format");
+      throw invalidKey(file, "must contain a public key or a certificate in PEM format");
     }
     AsymmetricKeyParameter key;
     try {
       key = PublicKeyFactory.createKey(info);
     } catch (IOException | RuntimeException e) {
-      throw refuse(file, "contains a malformed or unsupported public key");
+      throw invalidKey(file, "contains a malformed or unsupported public key");
     }
-    checkFits(key, algorithm, file);
+    checkKeyType(key, algorithm, file);
     return key;
   }
 
@@ -228,7 +228,7 @@ public final class JwtKeys {
       }
       return null;
     } catch (IOException | RuntimeException e) {
-      throw refuse(file, "is not valid PEM; check that it was copied completely");
+      throw invalidKey(file, "is not valid PEM; check that it was copied completely");
     }
   }
 
@@ -237,7 +237,7 @@ public final class JwtKeys {
       return new String(
           ByteOrderMark.remove(Files.readAllBytes(file)), StandardCharsets.ISO_8859_1);
     } catch (IOException e) {
-      throw refuse(file, "cannot be read: " + IoReason.withoutPath(e));
+      throw invalidKey(file, "cannot be read: " + IoReason.withoutPath(e));
     }
   }
 
@@ -254,25 +254,25 @@ public final class JwtKeys {
         return ed.generatePublicKey();
       }
     } catch (IOException | RuntimeException e) {
-      throw refuse(file, "contains a malformed or unsupported private key");
+      throw invalidKey(file, "contains a malformed or unsupported private key");
     }
-    throw refuse(file, "must contain an RSA, EC or Ed25519 key");
+    throw invalidKey(file, "must contain an RSA, EC or Ed25519 key");
   }
 
-  private static void checkFits(AsymmetricKeyParameter key, String algorithm, Path file) {
+  private static void checkKeyType(AsymmetricKeyParameter key, String algorithm, Path file) {
     boolean fits;
     String needed;
     switch (algorithm) {
       case "ES256" -> {
-        fits = isOn(SECObjectIdentifiers.secp256r1, key);
+        fits = isOnCurve(SECObjectIdentifiers.secp256r1, key);
         needed = "an EC key on the curve P-256";
       }
       case "ES384" -> {
-        fits = isOn(SECObjectIdentifiers.secp384r1, key);
+        fits = isOnCurve(SECObjectIdentifiers.secp384r1, key);
         needed = "an EC key on the curve P-384";
       }
       case "ES512" -> {
-        fits = isOn(SECObjectIdentifiers.secp521r1, key);
+        fits = isOnCurve(SECObjectIdentifiers.secp521r1, key);
         needed = "an EC key on the curve P-521";
       }
       case EdDsaVerifier.ALGORITHM -> {
@@ -285,11 +285,11 @@ public final class JwtKeys {
       }
     }
     if (!fits) {
-      throw refuse(file, "must contain " + needed + " for " + algorithm);
+      throw invalidKey(file, "must contain " + needed + " for " + algorithm);
     }
   }
 
-  private static boolean isOn(ASN1ObjectIdentifier curve, AsymmetricKeyParameter key) {
+  private static boolean isOnCurve(ASN1ObjectIdentifier curve, AsymmetricKeyParameter key) {
     return key instanceof ECPublicKeyParameters ec
         && ec.getParameters() instanceof ECNamedDomainParameters named
         && named.getName().equals(curve);
@@ -308,7 +308,7 @@ public final class JwtKeys {
     try {
       return new PrivateKeyInfo(key.getPrivateKeyAlgorithm(), key.parsePrivateKey()).getEncoded();
     } catch (IOException e) {
-      throw refuse(file, "contains an unsupported private key");
+      throw invalidKey(file, "contains an unsupported private key");
     }
   }
 
@@ -320,7 +320,7 @@ public final class JwtKeys {
     return new PubSecKeyOptions().setAlgorithm(algorithm).setBuffer(key);
   }
 
-  private static IllegalArgumentException refuse(@Nullable Path file, String rule) {
+  private static IllegalArgumentException invalidKey(@Nullable Path file, String rule) {
     return new IllegalArgumentException(Secrets.singleValue(String.valueOf(file)) + ": " + rule);
   }
 }

@@ -46,7 +46,7 @@ public final class JwtTokens implements Tokens {
   private final JwtKeys keys;
   private final long ttlSeconds;
   private final LoginPool signers;
-  private final ReaderPool checkers;
+  private final ReaderPool verifiers;
   private final LongSupplier epochMs;
 
   /** Maps token hashes to their {@link Signed} content. */
@@ -63,7 +63,7 @@ public final class JwtTokens implements Tokens {
    *
    * @param ttlNs how long a new token is valid
    * @param signers the pool that signs new tokens
-   * @param checkers the pool that verifies a token's signature on first use
+   * @param verifiers the pool that verifies a token's signature on first use
    * @param epochMs the wall clock in Unix time, which all members and clients share
    * @param memory accounts for the cache of verified tokens
    */
@@ -71,32 +71,32 @@ public final class JwtTokens implements Tokens {
       JwtKeys keys,
       long ttlNs,
       LoginPool signers,
-      ReaderPool checkers,
+      ReaderPool verifiers,
       LongSupplier epochMs,
       MemoryAccount memory) {
     this.verified = new BoundedCache(memory);
     this.keys = keys;
     this.ttlSeconds = TimeUnit.NANOSECONDS.toSeconds(ttlNs);
     this.signers = signers;
-    this.checkers = checkers;
+    this.verifiers = verifiers;
     this.epochMs = epochMs;
   }
 
   @Override
   public @Nullable Caller verify(String token, View view) {
-    Signed signed = known(SimpleTokens.digest(token));
-    return signed != null && isInTime(signed) && !isOutdated(signed.caller, view)
+    Signed signed = cached(SimpleTokens.digest(token));
+    return signed != null && isWithinValidityPeriod(signed) && !isOutdated(signed.caller, view)
         ? signed.caller
         : null;
   }
 
   @Override
   public Future<@Nullable Caller> verifyNew(Loop loop, long deadlineNs, String token, View view) {
-    return checkers
+    return verifiers
         .submit(loop, () -> check(token), EtcdError.TOO_MANY_REQUESTS)
         .compose(
             signed -> {
-              if (signed == null || !isInTime(signed)) {
+              if (signed == null || !isWithinValidityPeriod(signed)) {
                 return Future.succeededFuture(null);
               }
               // Clients reauthenticate and retry, as they do for an invalid token.
@@ -106,7 +106,7 @@ public final class JwtTokens implements Tokens {
             });
   }
 
-  private boolean isInTime(Signed signed) {
+  private boolean isWithinValidityPeriod(Signed signed) {
     double now = epochMs.getAsLong() / 1000.0;
     return signed.notBeforeSeconds <= now && now < signed.expirySeconds;
   }
@@ -121,7 +121,7 @@ public final class JwtTokens implements Tokens {
   /** Verifies and caches a token. Returns null if it is malformed or its signature is invalid. */
   private @Nullable Signed check(String token) {
     ByteString digest = SimpleTokens.digest(token);
-    Signed known = known(digest); // A concurrent request may have verified it.
+    Signed known = cached(digest); // A concurrent request may have verified it.
     if (known != null) {
       return known;
     }
@@ -151,7 +151,7 @@ public final class JwtTokens implements Tokens {
         : null;
   }
 
-  private @Nullable Signed known(ByteString digest) {
+  private @Nullable Signed cached(ByteString digest) {
     return (Signed) verified.get(digest);
   }
 

@@ -52,7 +52,7 @@ public final class LoginPool implements AutoCloseable {
   static final int CALLER_BYTES = 2048;
 
   /** Number of callers to complete on an event loop before yielding to other work. */
-  private static final int GROUP = 32;
+  private static final int COMPLETION_BATCH_SIZE = 32;
 
   private static final long PAUSE_NS = 1_000_000;
 
@@ -67,7 +67,7 @@ public final class LoginPool implements AutoCloseable {
   private final Map<String, Account> accounts = new HashMap<>();
 
   /** Accounts that have a waiting task and no running task, in round-robin order. */
-  private final Deque<Account> turns = new ArrayDeque<>();
+  private final Deque<Account> readyAccounts = new ArrayDeque<>();
 
   private int running;
 
@@ -181,14 +181,14 @@ public final class LoginPool implements AutoCloseable {
     task.callers.add(caller);
     account.waiting.add(task);
     if (account.running == null && account.waiting.size() == 1) {
-      turns.add(account);
+      readyAccounts.add(account);
       startNext();
     }
   }
 
   private void startNext() {
-    while (running < threadCount && !turns.isEmpty()) {
-      Account account = turns.remove();
+    while (running < threadCount && !readyAccounts.isEmpty()) {
+      Account account = readyAccounts.remove();
       Task task = nextTask(account);
       if (task == null) {
         accounts.remove(account.user);
@@ -203,7 +203,7 @@ public final class LoginPool implements AutoCloseable {
   /** Returns the next task that still has a caller, or null. */
   private @Nullable Task nextTask(Account account) {
     for (Task task = account.waiting.poll(); task != null; task = account.waiting.poll()) {
-      task.callers.removeIf(this::dropLate);
+      task.callers.removeIf(this::failIfExpired);
       if (!task.callers.isEmpty()) {
         return task;
       }
@@ -211,7 +211,7 @@ public final class LoginPool implements AutoCloseable {
     return null;
   }
 
-  private boolean dropLate(Caller caller) {
+  private boolean failIfExpired(Caller caller) {
     boolean late = caller.loop.nowNs() > caller.deadlineNs;
     if (late) {
       fail(caller, EtcdError.DEADLINE_EXCEEDED.exception());
@@ -242,7 +242,7 @@ public final class LoginPool implements AutoCloseable {
     if (account.waiting.isEmpty()) {
       accounts.remove(account.user);
     } else {
-      turns.add(account);
+      readyAccounts.add(account);
     }
     startNext();
     memory.release((long) task.callers.size() * CALLER_BYTES);
@@ -250,7 +250,7 @@ public final class LoginPool implements AutoCloseable {
     for (Caller caller : task.callers) {
       byLoop.computeIfAbsent(caller.loop, loop -> new ArrayList<>()).add(caller);
     }
-    byLoop.forEach((loop, some) -> loop.execute(() -> answer(loop, some, 0, result)));
+    byLoop.forEach((loop, some) -> loop.execute(() -> completeInBatches(loop, some, 0, result)));
   }
 
   /**
@@ -258,13 +258,14 @@ public final class LoginPool implements AutoCloseable {
    * there, such as issuing a token, and 10,000 in a row would delay lease renewals by hundreds of
    * milliseconds.
    */
-  private static void answer(Loop loop, List<Caller> callers, int from, Future<Object> result) {
-    int to = Math.min(callers.size(), from + GROUP);
+  private static void completeInBatches(
+      Loop loop, List<Caller> callers, int from, Future<Object> result) {
+    int to = Math.min(callers.size(), from + COMPLETION_BATCH_SIZE);
     for (Caller caller : callers.subList(from, to)) {
       result.onComplete(caller.promise);
     }
     if (to < callers.size()) {
-      loop.timer(PAUSE_NS, () -> answer(loop, callers, to, result));
+      loop.timer(PAUSE_NS, () -> completeInBatches(loop, callers, to, result));
     }
   }
 

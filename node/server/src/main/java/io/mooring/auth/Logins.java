@@ -4,7 +4,7 @@ import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.raft.Consensus;
@@ -42,7 +42,7 @@ public final class Logins implements AutoCloseable {
    * startup.
    *
    * @return null if simple tokens are configured
-   * @throws StartException if a key is unusable; the message names the file and the problem
+   * @throws StartupException if a key is unusable; the message names the file and the problem
    */
   public static @Nullable JwtKeys readKeys(NodeConfig.Auth settings) {
     NodeConfig.Jwt jwt = settings.jwt();
@@ -52,7 +52,7 @@ public final class Logins implements AutoCloseable {
     try {
       return JwtKeys.read(jwt.algorithm(), jwt.publicKey(), jwt.privateKey());
     } catch (IllegalArgumentException e) {
-      throw new StartException("auth-token: " + e.getMessage());
+      throw new StartupException("auth-token: " + e.getMessage());
     }
   }
 

@@ -35,7 +35,7 @@ public final class PasswordHasher {
   /**
    * The passwords known to match one hash, in the form of the bytes that bcrypt uses. Thread-safe.
    */
-  public interface Matches {
+  public interface VerifiedPasswords {
     boolean contains(byte[] password);
 
     void add(byte[] password);
@@ -109,33 +109,33 @@ public final class PasswordHasher {
       String user,
       String password,
       @Nullable String hash,
-      Matches known) {
+      VerifiedPasswords known) {
     String expected = hash == null || hash.isEmpty() ? decoy : hash;
-    Attempt asItIs = new Attempt(expected, firstBytes(password, MAX_BYTES));
-    Attempt unmarked =
+    Attempt verbatim = new Attempt(expected, firstBytes(password, MAX_BYTES));
+    Attempt withoutBom =
         new Attempt(expected, firstBytes(ByteOrderMark.removeFromLine(password), MAX_BYTES));
-    if (known.contains(asItIs.password) || known.contains(unmarked.password)) {
+    if (known.contains(verbatim.password) || known.contains(withoutBom.password)) {
       return Future.succeededFuture(true);
     }
-    return pool.run(loop, deadlineNs, user, asItIs, () -> check(asItIs, known))
+    return pool.run(loop, deadlineNs, user, verbatim, () -> check(verbatim, known))
         .compose(
-            right ->
-                right || unmarked.equals(asItIs)
-                    ? Future.succeededFuture(right)
-                    : pool.run(loop, deadlineNs, user, unmarked, () -> check(unmarked, known)));
+            correct ->
+                correct || withoutBom.equals(verbatim)
+                    ? Future.succeededFuture(correct)
+                    : pool.run(loop, deadlineNs, user, withoutBom, () -> check(withoutBom, known)));
   }
 
   /** Runs on a pool thread. */
-  private boolean check(Attempt attempt, Matches known) {
+  private boolean check(Attempt attempt, VerifiedPasswords known) {
     if (known.contains(attempt.password)) {
       return true; // Another member verified it while this task was queued.
     }
     checks.increment();
-    boolean right = attempt.matches();
-    if (right) {
+    boolean correct = attempt.matches();
+    if (correct) {
       known.add(attempt.password);
     }
-    return right;
+    return correct;
   }
 
   /** Returns the number of hashes computed to verify passwords, whether correct or not. */

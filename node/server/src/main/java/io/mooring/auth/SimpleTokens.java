@@ -50,7 +50,7 @@ public final class SimpleTokens implements Tokens {
   private static final int LETTERS = 52;
 
   /** Number of existing sessions to sweep for each new one. */
-  private static final int SWEPT_AT_ONCE = 8;
+  private static final int SWEEP_BATCH_SIZE = 8;
 
   /** Heap used by one session. */
   static final int SESSION_BYTES = 320;
@@ -127,8 +127,9 @@ public final class SimpleTokens implements Tokens {
   @Override
   public Future<@Nullable Caller> verifyNew(Loop loop, long deadlineNs, String token, View view) {
     String index = token.substring(token.lastIndexOf('.') + 1);
-    boolean toCome = index.matches("[0-9]{1,18}") && Long.parseLong(index) > view.appliedIndex();
-    return toCome
+    boolean notYetApplied =
+        index.matches("[0-9]{1,18}") && Long.parseLong(index) > view.appliedIndex();
+    return notYetApplied
         ? currentView(loop, deadlineNs).map(newer -> verify(token, newer))
         : Future.succeededFuture(null);
   }
@@ -165,9 +166,9 @@ public final class SimpleTokens implements Tokens {
         .propose(loop, command, deadlineNs)
         .compose(
             outcome ->
-                outcome.refusal() == null
+                outcome.rejection() == null
                     ? Future.succeededFuture(secret + "." + indexOf(outcome))
-                    : Future.failedFuture(outcome.refusal().exception()));
+                    : Future.failedFuture(outcome.rejection().exception()));
   }
 
   private static long indexOf(Outcome outcome) {
@@ -198,7 +199,7 @@ public final class SimpleTokens implements Tokens {
    */
   private void sweep(long now) {
     Map.Entry<ByteString, Session> oldest = null;
-    for (int i = 0; i < SWEPT_AT_ONCE; i++) {
+    for (int i = 0; i < SWEEP_BATCH_SIZE; i++) {
       if (!sweep.hasNext()) {
         sweep = sessions.entrySet().iterator();
         if (!sweep.hasNext()) {

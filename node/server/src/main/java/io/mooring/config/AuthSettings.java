@@ -46,13 +46,13 @@ final class AuthSettings {
     List<String> parts = List.of(setting.text().split(",", -1));
     String type = parts.get(0).strip().toLowerCase(Locale.ROOT);
     if (!Set.of("", "simple", "jwt").contains(type)) {
-      throw setting.refuse("must be simple, or jwt with options such as jwt,sign-method=RS256");
+      throw setting.invalid("must be simple, or jwt with options such as jwt,sign-method=RS256");
     }
     Map<String, String> options = options(setting, parts.subList(1, parts.size()));
     Set<String> known = type.equals("jwt") ? JWT_OPTIONS : Set.of();
     for (String option : options.keySet()) {
       if (!known.contains(option)) {
-        settings.ignore(setting.unknown("option", option, known));
+        settings.reportUnknown(setting.unknown("option", option, known));
       }
     }
     if (!type.equals("jwt")) {
@@ -73,10 +73,10 @@ final class AuthSettings {
       }
       String[] pair = part.split("=", -1);
       if (pair.length != 2) {
-        throw setting.refuse("options must be name=value, comma separated");
+        throw setting.invalid("options must be name=value, comma separated");
       }
       if (options.put(pair[0].strip(), pair[1].strip()) != null) {
-        throw setting.refuse(
+        throw setting.invalid(
             "option " + ConfigException.quote(pair[0]) + " is specified more than once");
       }
     }
@@ -88,13 +88,13 @@ final class AuthSettings {
         .filter(method::equalsIgnoreCase)
         .findFirst()
         .orElseThrow(
-            () -> setting.refuse("sign-method must be one of " + String.join(", ", ALGORITHMS)));
+            () -> setting.invalid("sign-method must be one of " + String.join(", ", ALGORITHMS)));
   }
 
   private static long ttlNs(Setting setting, String text) {
     Long ns = GoDuration.parse(text.isEmpty() ? "5m" : text);
     if (ns == null) {
-      throw setting.refuse("ttl must be a duration such as 5m");
+      throw setting.invalid("ttl must be a duration such as 5m");
     }
     if (ns < MIN_JWT_TTL_NS) {
       setting.warn("ttl is raised to the minimum of 1s");

@@ -23,7 +23,7 @@ public record CatalogueSettings(
     boolean enabled,
     List<Source> sources,
     long maxBytes,
-    List<Network> probedNetworks,
+    List<IpNetwork> probedNetworks,
     long orphanRetentionNs) {
 
   private static final long MIN_BYTES = 64 << 10;
@@ -39,29 +39,29 @@ public record CatalogueSettings(
     Setting limit = settings.get("catalogue-max-bytes");
     long maxBytes = limit.number(0, Long.MAX_VALUE);
     if (maxBytes > 0 && maxBytes < MIN_BYTES) {
-      throw limit.refuse("must be at least 64KiB, or 0 for 1/8 of the heap");
+      throw limit.invalid("must be at least 64KiB, or 0 for 1/8 of the heap");
     }
     Setting prefixes = settings.get("catalogue-prefixes");
     return new CatalogueSettings(
         settings.get("catalogue").isTrue(),
-        sources(prefixes.list(), prefixes::refuse),
+        sources(prefixes.list(), prefixes::invalid),
         maxBytes,
         networks(settings),
         settings.get("orphaned-control-retention").durationNs());
   }
 
-  private static List<Network> networks(Settings settings) {
+  private static List<IpNetwork> networks(Settings settings) {
     Setting setting = settings.get("health-check-networks");
-    List<Network> networks = new ArrayList<>();
+    List<IpNetwork> networks = new ArrayList<>();
     for (String text : setting.list()) {
-      Network network = Network.parse(text);
+      IpNetwork network = IpNetwork.parse(text);
       if (network == null) {
-        throw setting.refuse("must be networks such as 10.0.0.0/8,fd00::/8");
+        throw setting.invalid("must be networks such as 10.0.0.0/8,fd00::/8");
       }
       networks.add(network);
     }
     if (!networks.isEmpty() && !settings.get("catalogue").isTrue()) {
-      throw setting.refuse("requires the service catalog; remove --catalogue=false");
+      throw setting.invalid("requires the service catalog; remove --catalogue=false");
     }
     return List.copyOf(networks);
   }
@@ -69,16 +69,16 @@ public record CatalogueSettings(
   /**
    * Returns the default sources, plus one for each {@code LAYOUT=PREFIX} entry.
    *
-   * @param refuse creates the exception for an invalid entry from a description of the problem
+   * @param reject creates the exception for an invalid entry from a description of the problem
    */
   public static List<Source> sources(
-      List<String> entries, Function<String, RuntimeException> refuse) {
+      List<String> entries, Function<String, RuntimeException> reject) {
     List<Source> sources = new ArrayList<>(Source.DEFAULTS);
     for (String entry : entries) {
-      Source added = source(entry, refuse);
+      Source added = source(entry, reject);
       for (Source other : sources) {
         if (other.prefix().equals(added.prefix()) && other.layout() != added.layout()) {
-          throw refuse.apply(added.prefix() + " already has the layout " + other.layout().text());
+          throw reject.apply(added.prefix() + " already has the layout " + other.layout().text());
         }
       }
       if (!sources.contains(added)) {
@@ -88,24 +88,24 @@ public record CatalogueSettings(
     return List.copyOf(sources);
   }
 
-  private static Source source(String entry, Function<String, RuntimeException> refuse) {
+  private static Source source(String entry, Function<String, RuntimeException> reject) {
     String[] parts = entry.split("=", 2);
     if (parts.length < 2) {
-      throw refuse.apply("each entry must be LAYOUT=PREFIX, such as go-zero=user.rpc");
+      throw reject.apply("each entry must be LAYOUT=PREFIX, such as go-zero=user.rpc");
     }
     Layout layout = Layout.named(parts[0]);
     if (layout == null || layout == Layout.MOORING) {
-      throw refuse.apply(
+      throw reject.apply(
           "a layout must be one of "
               + String.join(", ", LAYOUTS)
-              + Nearest.hint(parts[0], LAYOUTS, ""));
+              + Suggestions.hint(parts[0], LAYOUTS, ""));
     }
     String prefix = parts[1].endsWith("/") ? parts[1] : parts[1] + "/";
     if (prefix.equals("/") || prefix.endsWith("//")) {
-      throw refuse.apply("a prefix must end with a name, such as /rpc or user.rpc");
+      throw reject.apply("a prefix must end with a name, such as /rpc or user.rpc");
     }
     if (prefix.startsWith(NamespaceKeys.RESERVED)) {
-      throw refuse.apply(NamespaceKeys.RESERVED + " is reserved for the Java client's registry");
+      throw reject.apply(NamespaceKeys.RESERVED + " is reserved for the Java client's registry");
     }
     return new Source(layout, prefix);
   }

@@ -28,7 +28,7 @@ final class ClusterSettings {
    * etcd's default for {@code initial-cluster}. etcd treats this value as unset even if the user
    * sets it explicitly.
    */
-  private static final String DEFAULT_OF_ETCD = "default=http://localhost:2380";
+  private static final String ETCD_DEFAULT_INITIAL_CLUSTER = "default=http://localhost:2380";
 
   private final Settings settings;
   private final String name;
@@ -49,13 +49,14 @@ final class ClusterSettings {
   Urls withAdvertisedPeers(Urls urls) {
     URI listen = urls.listenPeer().get(0);
     String given = settings.get("initial-advertise-peer-urls").text();
-    if (!DefaultHost.isWildcard(listen) || !DEFAULT_OF_ETCD.equals("default=" + given)) {
+    if (!DefaultHost.isWildcard(listen)
+        || !ETCD_DEFAULT_INITIAL_CLUSTER.equals("default=" + given)) {
       return urls;
     }
     List<URI> advertised;
     try {
       advertised =
-          discovers()
+          usesDiscovery()
               ? List.of(DefaultHost.replaceWildcard(listen))
               : members(urls).getOrDefault(name, urls.advertisePeer());
     } catch (ConfigException e) {
@@ -74,13 +75,13 @@ final class ClusterSettings {
     Setting state = settings.get("initial-cluster-state");
     // An empty value indicates a broken template, and defaulting to "new" would be unsafe.
     if (state.value().isBlank()) {
-      throw state.refuse("must be one of new, existing, auto, join");
+      throw state.invalid("must be one of new, existing, auto, join");
     }
     State chosen =
         State.valueOf(
             state.oneOf(List.of("new", "existing", "auto", "join")).toUpperCase(Locale.ROOT));
-    if ((chosen == State.AUTO || chosen == State.JOIN) && discovers()) {
-      throw state.refuse(
+    if ((chosen == State.AUTO || chosen == State.JOIN) && usesDiscovery()) {
+      throw state.invalid(
           "requires the initial members in initial-cluster, and cannot be combined with discovery");
     }
     String token = settings.get("initial-cluster-token").value();
@@ -98,14 +99,15 @@ final class ClusterSettings {
     }
   }
 
-  private boolean discovers() {
+  private boolean usesDiscovery() {
     return !settings.get("discovery-srv").text().isEmpty()
         || !settings.get("discovery-endpoints").list().isEmpty();
   }
 
   private boolean listsMembers() {
     boolean leftAtDefault =
-        initialCluster.text().equals(DEFAULT_OF_ETCD) && (discovers() || !name.equals("default"));
+        initialCluster.text().equals(ETCD_DEFAULT_INITIAL_CLUSTER)
+            && (usesDiscovery() || !name.equals("default"));
     return !initialCluster.value().isBlank() && !leftAtDefault;
   }
 
@@ -121,11 +123,11 @@ final class ClusterSettings {
       }
       int equals = part.indexOf('=');
       if (equals < 0) {
-        throw initialCluster.refuse("must be name=url[,name=url...]");
+        throw initialCluster.invalid("must be name=url[,name=url...]");
       }
       URI url = UrlSettings.url(initialCluster, part.substring(equals + 1).strip());
       if (!seen.add(url)) {
-        throw initialCluster.refuse("contains the duplicate URL " + url);
+        throw initialCluster.invalid("contains the duplicate URL " + url);
       }
       String member = part.substring(0, equals).strip();
       // A member with several URLs is listed once per URL.
@@ -143,10 +145,10 @@ final class ClusterSettings {
       return null;
     }
     if (listsMembers()) {
-      throw domain.refuse("cannot be set together with initial-cluster");
+      throw domain.invalid("cannot be set together with initial-cluster");
     }
     if (!domain.text().matches("[A-Za-z0-9_.-]+")) {
-      throw domain.refuse("must be a domain such as example.com");
+      throw domain.invalid("must be a domain such as example.com");
     }
     return new Srv(domain.text(), settings.get("discovery-srv-name").text());
   }
@@ -158,19 +160,19 @@ final class ClusterSettings {
       return null;
     }
     if (endpoints.list().isEmpty()) {
-      throw token.refuse("requires discovery-endpoints");
+      throw token.invalid("requires discovery-endpoints");
     }
     if (token.value().isEmpty()) {
-      throw endpoints.refuse("requires discovery-token");
+      throw endpoints.invalid("requires discovery-token");
     }
     if (listsMembers()) {
-      throw endpoints.refuse("cannot be set together with initial-cluster");
+      throw endpoints.invalid("cannot be set together with initial-cluster");
     }
     if (!settings.get("discovery-srv").text().isEmpty()) {
-      throw endpoints.refuse("cannot be set together with discovery-srv");
+      throw endpoints.invalid("cannot be set together with discovery-srv");
     }
     if (endpoints.value().contains("@")) {
-      throw endpoints.refuse("must not contain credentials; use discovery-user");
+      throw endpoints.invalid("must not contain credentials; use discovery-user");
     }
     Map<String, String> options = new HashMap<>();
     for (String option :

@@ -83,14 +83,14 @@ public final class CommandLineParser {
     Flag flag = FlagCatalogue.instance().find(name);
     if (flag != null) {
       String value = equals < 0 ? value(flag) : body.substring(equals + 1);
-      flags.merge(name, value, (first, last) -> repeated(name, first, last));
+      flags.merge(name, value, (first, last) -> mergeRepeated(name, first, last));
       return;
     }
     switch (name) {
       case "help", "h" -> action = Action.HELP;
       case "version" -> {
         boolean off =
-            equals >= 0 && Boolean.FALSE.equals(Spellings.bool(body.substring(equals + 1)));
+            equals >= 0 && Boolean.FALSE.equals(ValueParser.bool(body.substring(equals + 1)));
         action = off || action == Action.HELP ? action : Action.VERSION;
       }
       default -> unknown(dashes, name, equals < 0);
@@ -98,7 +98,7 @@ public final class CommandLineParser {
   }
 
   /** Merges the values of a flag that is given twice. */
-  public static String repeated(String name, String first, String last) {
+  public static String mergeRepeated(String name, String first, String last) {
     return hasPairs(name) ? first + "\n" + last : last;
   }
 
@@ -118,7 +118,9 @@ public final class CommandLineParser {
    */
   private String value(Flag flag) {
     if (flag.kind() == Flag.Kind.SWITCH) {
-      return nextIsValue() && Spellings.bool(words.get(next)) != null ? words.get(next++) : "true";
+      return nextIsValue() && ValueParser.bool(words.get(next)) != null
+          ? words.get(next++)
+          : "true";
     }
     if (flag.kind() == Flag.Kind.OPTIONAL) {
       return nextIsValue() ? words.get(next++) : "";
@@ -131,7 +133,7 @@ public final class CommandLineParser {
 
   private void unknown(String dashes, String name, boolean mayTakeNext) {
     if (IGNORED_PREFIXES.stream().noneMatch(name::startsWith)) {
-      String hint = Nearest.flagHint(name, FlagGuess.flags(), "--");
+      String hint = Suggestions.flagHint(name, FlagGuess.flags(), "--");
       throw ConfigException.usage(
           "unknown flag "
               + ConfigException.quote(dashes + name)
@@ -140,7 +142,7 @@ public final class CommandLineParser {
               + " (see mooring help start)");
     }
     notes.add(
-        Secrets.plainPart(name) + " is accepted but has no effect: not applicable to Mooring");
+        Secrets.safePrefix(name) + " is accepted but has no effect: not applicable to Mooring");
     if (mayTakeNext && nextIsValue()) {
       next++;
     }

@@ -19,7 +19,7 @@ public final class ConfigException extends RuntimeException {
 
   /** Returns an exception for a value that violates a rule. Exit code 1. */
   public static ConfigException rule(String key, String value, String rule) {
-    return displayed(key, Secrets.plainPart(value), rule);
+    return displayed(key, Secrets.safePrefix(value), rule);
   }
 
   /** Like {@link #rule}, for the path of an unusable file. */
@@ -46,8 +46,8 @@ public final class ConfigException extends RuntimeException {
    * Describes an unexpected command-line argument. An argument next to credentials is not shown,
    * because it may be a password.
    */
-  public static String unexpectedArgument(String word, boolean besideLogin) {
-    return besideLogin
+  public static String unexpectedArgument(String word, boolean nextToCredentials) {
+    return nextToCredentials
         ? "unexpected argument (not shown because it may be a password)"
         : "unexpected argument " + quote(word) + PastedText.hint(word);
   }
@@ -59,7 +59,7 @@ public final class ConfigException extends RuntimeException {
 
   /** Quotes user input for a one-line message, truncated before anything that may be a secret. */
   public static String quote(String typed) {
-    return escape(Secrets.plainPart(typed));
+    return escape(Secrets.safePrefix(typed));
   }
 
   private static String escape(String text) {

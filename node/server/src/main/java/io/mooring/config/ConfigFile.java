@@ -57,7 +57,7 @@ final class ConfigFile {
   /**
    * Exceptions to the naming rule of {@link #BLOCKS}. An empty name means that the key has no flag.
    */
-  private static final Map<String, String> IN_BLOCK =
+  private static final Map<String, String> IRREGULAR_KEYS =
       Map.of(
           "client-transport-security.allowed-cn", "client-cert-allowed-cn",
           "client-transport-security.allowed-hostname", "client-cert-allowed-hostname",
@@ -121,7 +121,7 @@ final class ConfigFile {
     if (root instanceof MappingNode mapping) {
       file.readBlock("", mapping);
     } else if (root != null && !YamlDocument.isNull(root)) {
-      throw file.refuse("must be a mapping of flag names to values");
+      throw file.invalid("must be a mapping of flag names to values");
     }
     return file.values;
   }
@@ -139,11 +139,11 @@ final class ConfigFile {
       if (!BLOCKS.containsKey(key)) {
         String name = BLOCKS.getOrDefault(block, "") + entry.getKey();
         String flag = name.equals("discovery-username") ? "discovery-user" : name;
-        readKey(block, entry.getValue(), IN_BLOCK.getOrDefault(key, flag));
+        readKey(block, entry.getValue(), IRREGULAR_KEYS.getOrDefault(key, flag));
       } else if (value instanceof MappingNode inner) {
         readBlock(key, inner);
       } else if (!YamlDocument.isNull(value)) {
-        throw refuse(key + " must be a mapping");
+        throw invalid(key + " must be a mapping");
       }
     }
   }
@@ -168,11 +168,12 @@ final class ConfigFile {
     Flag flag = FlagCatalogue.instance().find(name);
     if (name.startsWith(EXPERIMENTAL)) {
       settings.note(
-          Secrets.plainPart(name)
+          Secrets.safePrefix(name)
               + " is accepted but has no effect: Mooring does not have this feature");
     } else if (isObsolete(name) || (flag != null && flag.kind() == Flag.Kind.OPTIONAL)) {
       settings.note(name + " has no effect: etcd has removed the feature");
-      misplacedSettings(key, value).forEach(settings::ignore); // For example, under a "config" key.
+      misplacedSettings(key, value)
+          .forEach(settings::reportUnknown); // For example, under a "config" key.
     } else if (name.equals("config-file")) {
       warn("config-file is ignored: it cannot be set in a file");
     } else if (flag == null) {
@@ -180,7 +181,7 @@ final class ConfigFile {
     } else {
       String text = flag.kind() == Flag.Kind.PAIRS ? pairs(key, value) : text(key, value, ",");
       if (text.indexOf(MALFORMED) >= 0) {
-        throw refuse(key + " must be UTF-8 text");
+        throw invalid(key + " must be UTF-8 text");
       }
       if (!text.isEmpty()) {
         values.put(name, text);
@@ -192,8 +193,8 @@ final class ConfigFile {
     String key = within(block, entry.key());
     String meant =
         entry.value() instanceof MappingNode
-            ? Nearest.of(key, keysWithMappings())
-            : meantKey(block, entry.key());
+            ? Suggestions.of(key, keysWithMappings())
+            : suggestedKey(block, entry.key());
     if (meant == null && entry.definesAnchor()) {
       settings.note(
           "key " + ConfigException.quote(key) + " is not a setting; it only defines a YAML anchor");
@@ -204,11 +205,12 @@ final class ConfigFile {
       // comma.
       int line = entry.value().getStartMark().getLine() + 1;
       String warning = "an unknown key on line " + line + " is ignored";
-      settings.ignore(new UnknownSetting(String.valueOf(refuse(warning).getMessage()), null));
+      settings.reportUnknown(
+          new UnknownSetting(String.valueOf(invalid(warning).getMessage()), null));
       return;
     }
     List<UnknownSetting> inside = meant == null ? misplacedSettings(key, entry.value()) : List.of();
-    (inside.isEmpty() ? List.of(unknown(key, meant)) : inside).forEach(settings::ignore);
+    (inside.isEmpty() ? List.of(unknown(key, meant)) : inside).forEach(settings::reportUnknown);
   }
 
   private static List<String> keysWithMappings() {
@@ -222,7 +224,7 @@ final class ConfigFile {
   /**
    * Returns the key that was probably intended, including its location, or null if none is similar.
    */
-  private static @Nullable String meantKey(String block, String written) {
+  private static @Nullable String suggestedKey(String block, String written) {
     FlagGuess atTop = FlagGuess.of(written, FlagGuess.flags());
     if (block.isEmpty()) {
       return atTop == null ? null : atTop.name();
@@ -237,7 +239,7 @@ final class ConfigFile {
   private static List<String> keysOf(String block) {
     return Stream.concat(
             withoutPrefix(FlagGuess.flags(), BLOCKS.getOrDefault(block, "")),
-            withoutPrefix(IN_BLOCK.keySet(), block + ".").sorted())
+            withoutPrefix(IRREGULAR_KEYS.keySet(), block + ".").sorted())
         .toList();
   }
 
@@ -256,12 +258,12 @@ final class ConfigFile {
     if (value instanceof MappingNode) {
       collectKeys(key, value, found);
     }
-    return found.stream().anyMatch(each -> each.meant() != null) ? found : List.of();
+    return found.stream().anyMatch(each -> each.suggestion() != null) ? found : List.of();
   }
 
   private void collectKeys(String key, Node value, List<UnknownSetting> found) {
     if (!(value instanceof MappingNode mapping) || key.length() > MAX_NESTED_KEY_LENGTH) {
-      found.add(unknown(key, meantKey("", key)));
+      found.add(unknown(key, suggestedKey("", key)));
     } else if (searched.add(mapping)) {
       for (Entry inner : YamlDocument.entries(mapping, repeated -> {}).values()) {
         collectKeys(within(key, inner.key()), inner.value(), found);
@@ -270,7 +272,7 @@ final class ConfigFile {
   }
 
   private UnknownSetting unknown(String key, @Nullable String meant) {
-    return UnknownSetting.of(String.valueOf(refuse("unknown key").getMessage()), key, meant);
+    return UnknownSetting.of(String.valueOf(invalid("unknown key").getMessage()), key, meant);
   }
 
   private String pairs(String key, Node value) {
@@ -292,7 +294,7 @@ final class ConfigFile {
     for (Node item : value instanceof SequenceNode list ? list.getValue() : List.of(value)) {
       String text = YamlDocument.scalar(item);
       if (text == null) {
-        throw refuse(key + " must be one value or a list of values");
+        throw invalid(key + " must be one value or a list of values");
       }
       add(key, joined, text);
     }
@@ -303,23 +305,23 @@ final class ConfigFile {
     joined.add(text);
     // Aliases can repeat a long value many times.
     if (joined.length() > MAX_BYTES) {
-      throw refuse(key + " must not be longer than " + MAX_BYTES + " characters");
+      throw invalid(key + " must not be longer than " + MAX_BYTES + " characters");
     }
   }
 
   private @Nullable Node parse(String text) {
     try {
-      return YamlDocument.parse(text, this::reportFurtherDocument);
+      return YamlDocument.parse(text, this::reportExtraDocument);
     } catch (YAMLException e) {
-      throw refuse("invalid YAML: " + ParseFailure.describe(e));
+      throw invalid("invalid YAML: " + ParseFailure.describe(e));
     }
   }
 
-  private void reportFurtherDocument() {
+  private void reportExtraDocument() {
     String text = "everything after the first YAML document is ignored; remove the --- separator";
-    settings.ignore(
+    settings.reportUnknown(
         new UnknownSetting(
-            String.valueOf(refuse(text).getMessage()), "one YAML document in config-file"));
+            String.valueOf(invalid(text).getMessage()), "one YAML document in config-file"));
   }
 
   /**
@@ -331,21 +333,21 @@ final class ConfigFile {
     try (InputStream in = Files.newInputStream(path)) {
       bytes = in.readNBytes(MAX_BYTES + 1);
     } catch (NoSuchFileException e) {
-      throw refuse("no such file" + PastedText.hint(path.toString()));
+      throw invalid("no such file" + PastedText.hint(path.toString()));
     } catch (IOException e) {
-      throw refuse("cannot be read: " + IoReason.withoutPath(e));
+      throw invalid("cannot be read: " + IoReason.withoutPath(e));
     }
     if (bytes.length > MAX_BYTES) {
-      throw refuse("must not be larger than " + MAX_BYTES + " bytes");
+      throw invalid("must not be larger than " + MAX_BYTES + " bytes");
     }
     return new String(ByteOrderMark.remove(bytes), StandardCharsets.UTF_8);
   }
 
-  private ConfigException refuse(String rule) {
+  private ConfigException invalid(String rule) {
     return ConfigException.file("config-file", path.toString(), rule);
   }
 
   private void warn(String text) {
-    settings.warn(String.valueOf(refuse(text).getMessage()));
+    settings.warn(String.valueOf(invalid(text).getMessage()));
   }
 }

@@ -26,7 +26,7 @@ public record DialectSettings(
       Setting listen = settings.get("listen-" + dialect.name());
       Setting namespace = settings.get(dialect.name() + "-namespace");
       if (!NamespaceKeys.isName(namespace.text())) {
-        throw namespace.refuse(
+        throw namespace.invalid(
             "must be at most 63 lowercase letters, digits and hyphens, and must not start or end"
                 + " with a hyphen");
       }
@@ -34,7 +34,7 @@ public record DialectSettings(
       for (DialectFlags.Option option : dialect.options()) {
         Setting setting = settings.get(dialect.name() + "-" + option.name());
         if (!setting.text().matches(option.pattern())) {
-          throw setting.refuse(option.rule());
+          throw setting.invalid(option.rule());
         }
         if (listen.text().isEmpty() && !setting.text().equals(option.defaultValue())) {
           setting.warn("has no effect without " + listen.flag().name());
@@ -46,7 +46,7 @@ public record DialectSettings(
         continue;
       }
       if (!settings.get("catalogue").isTrue()) {
-        throw listen.refuse("requires the service catalog; remove --catalogue=false");
+        throw listen.invalid("requires the service catalog; remove --catalogue=false");
       }
       all.add(
           new DialectSettings(dialect.name(), url(listen), namespace.text(), Map.copyOf(options)));
@@ -60,12 +60,12 @@ public record DialectSettings(
     try {
       url = new URI(setting.text().contains("://") ? setting.text() : "http://" + setting.text());
     } catch (URISyntaxException e) {
-      throw setting.refuse(rule);
+      throw setting.invalid(rule);
     }
-    if (MemberUrl.fault(url) != null
+    if (MemberUrl.validationError(url) != null
         || MemberUrl.socketPath(url) != null
         || !(MemberUrl.hasIpAddress(url) || MemberUrl.host(url).equals("localhost"))) {
-      throw setting.refuse(rule);
+      throw setting.invalid(rule);
     }
     return url;
   }

@@ -37,12 +37,12 @@ final class DisplayedValue {
     String text = flag.kind() == Flag.Kind.PAIRS ? value.replace('\n', ',') : value.strip();
     return switch (flag.disclosure()) {
       case NONE -> Secrets.HIDDEN;
-      case PLAIN_PART -> Secrets.plainPart(text);
+      case PLAIN_PART -> Secrets.safePrefix(text);
       case SINGLE_VALUE -> Secrets.singleValue(text);
       case PUBLIC_OPTIONS -> publicOptions(text);
       case ALL ->
           text.contains(PEM_DASHES)
-              ? Secrets.plainPart(text)
+              ? Secrets.safePrefix(text)
               : untilOtherSetting(Secrets.hide(text));
     };
   }
@@ -50,7 +50,7 @@ final class DisplayedValue {
   private static String publicOptions(String text) {
     Matcher options = PUBLIC_OPTIONS.matcher(text);
     int end = options.lookingAt() ? options.end() : 0;
-    return text.substring(0, end) + Secrets.plainPart(text.substring(end));
+    return text.substring(0, end) + Secrets.safePrefix(text.substring(end));
   }
 
   private static String untilOtherSetting(String text) {
@@ -58,6 +58,6 @@ final class DisplayedValue {
     if (!other.find()) {
       return text;
     }
-    return text.substring(0, other.start()) + Secrets.plainPart(text.substring(other.start()));
+    return text.substring(0, other.start()) + Secrets.safePrefix(text.substring(other.start()));
   }
 }

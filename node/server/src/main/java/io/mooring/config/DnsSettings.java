@@ -45,7 +45,7 @@ public record DnsSettings(
     if (listen != null && !settings.get("catalogue").isTrue()) {
       throw settings
           .get("listen-dns")
-          .refuse("requires the service catalog; remove --catalogue=false");
+          .invalid("requires the service catalog; remove --catalogue=false");
     }
     int maxRecords = (int) settings.get("dns-max-records").number(0, 65_535);
     return new DnsSettings(
@@ -63,7 +63,7 @@ public record DnsSettings(
   private static String datacenter(Setting setting) {
     String label = setting.text().toLowerCase(Locale.ROOT);
     if (!label.matches("(?!(service|addr|ns)$)[a-z0-9][a-z0-9_-]{0,62}")) {
-      throw setting.refuse("must be one label such as dc1, and not service, addr or ns");
+      throw setting.invalid("must be one label such as dc1, and not service, addr or ns");
     }
     return label;
   }
@@ -75,12 +75,12 @@ public record DnsSettings(
     Matcher parts = Pattern.compile("(\\[.+]|[^:]+):([0-9]{1,5})").matcher(setting.text());
     String rule = "must be an IP address and a port, such as 127.0.0.1:8600 or [::]:53";
     if (!parts.matches() || Integer.parseInt(parts.group(2)) > 65_535) {
-      throw setting.refuse(rule);
+      throw setting.invalid(rule);
     }
     String host = parts.group(1).equalsIgnoreCase("localhost") ? "127.0.0.1" : parts.group(1);
     InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
     if (address == null) {
-      throw setting.refuse(rule);
+      throw setting.invalid(rule);
     }
     return new InetSocketAddress(address, Integer.parseInt(parts.group(2)));
   }
@@ -90,7 +90,7 @@ public record DnsSettings(
     List<String> labels = List.of(domain.split("\\.", -1));
     if (domain.length() > MAX_DOMAIN_LENGTH
         || !labels.stream().allMatch(label -> label.matches("(?!-)[a-z0-9-]{1,63}(?<!-)"))) {
-      throw setting.refuse(
+      throw setting.invalid(
           "must be a domain such as mooring.internal, of at most %s characters"
               .formatted(MAX_DOMAIN_LENGTH));
     }
@@ -100,7 +100,7 @@ public record DnsSettings(
   private static int ttlSeconds(Setting setting) {
     long ns = setting.durationNs();
     if (ns > MAX_TTL_NS || ns % TimeUnit.SECONDS.toNanos(1) != 0) {
-      throw setting.refuse("must be whole seconds from 0s to 24h");
+      throw setting.invalid("must be whole seconds from 0s to 24h");
     }
     return (int) TimeUnit.NANOSECONDS.toSeconds(ns);
   }

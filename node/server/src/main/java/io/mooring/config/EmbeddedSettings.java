@@ -65,7 +65,7 @@ public final class EmbeddedSettings {
     Path dataDir = own.get("data-dir").path(own.get("data-dir").value());
     if (dataDir == null && own.isSet("data-dir")) {
       // More likely an unset variable than an intent to lose the data at the next shutdown.
-      throw own.get("data-dir").refuse("must not be empty; omit it to use a temporary directory");
+      throw own.get("data-dir").invalid("must not be empty; omit it to use a temporary directory");
     }
     if (dataDir == null && !own.isSet("unsafe-no-fsync")) {
       flags.put("unsafe-no-fsync", "true");
@@ -97,7 +97,7 @@ public final class EmbeddedSettings {
    */
   public static void checkName(String flag) {
     if (FlagCatalogue.instance().find(flag) == null) {
-      String hint = Nearest.flagHint(flag, FlagCatalogue.instance().names(), "");
+      String hint = Suggestions.flagHint(flag, FlagCatalogue.instance().names(), "");
       throw ConfigException.of("unknown setting " + ConfigException.quote(flag) + hint);
     }
   }

@@ -66,11 +66,11 @@ public record EngineOptions(List<Entry> entries, String origin) {
   private static Entry entry(Setting part, Set<String> engines) {
     Matcher entry = ENTRY.matcher(part.value());
     if (!entry.matches()) {
-      throw part.refuse("must be NAME=VALUE or ENGINE.NAME=VALUE");
+      throw part.invalid("must be NAME=VALUE or ENGINE.NAME=VALUE");
     }
     String engine = entry.group(1) == null ? "" : entry.group(1).toLowerCase(Locale.ROOT);
     if (!engine.isEmpty() && !engines.contains(engine)) {
-      throw part.refuse(
+      throw part.invalid(
           "the engine before the dot must be one of "
               + String.join(", ", engines.stream().sorted().toList()));
     }
@@ -99,7 +99,7 @@ public record EngineOptions(List<Entry> entries, String origin) {
       try {
         find(engine, entry).parse(entry.value());
       } catch (IllegalArgumentException e) {
-        throw refuse(entry, rule(e, entry));
+        throw invalid(entry, rule(e, entry));
       }
       if (engine.name().equals(chosen.name())) {
         values.put(entry.name(), entry.value());
@@ -134,10 +134,10 @@ public record EngineOptions(List<Entry> entries, String origin) {
         names.isEmpty()
             ? " has no options"
             : " supports only the options " + String.join(", ", names);
-    throw refuse(entry, engine.name() + known + Nearest.hint(entry.name(), names, ""));
+    throw invalid(entry, engine.name() + known + Suggestions.hint(entry.name(), names, ""));
   }
 
-  private ConfigException refuse(Entry entry, String rule) {
+  private ConfigException invalid(Entry entry, String rule) {
     return ConfigException.displayed(FLAG, entry.text(), rule + " (" + origin + ")");
   }
 }

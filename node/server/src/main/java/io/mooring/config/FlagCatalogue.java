@@ -67,57 +67,57 @@ public final class FlagCatalogue {
 
   private void member() {
     group = Group.MEMBER;
-    honoured(
+    honored(
         "name",
         Kind.TEXT,
         "default",
         "Name of this member. It must match this member's entry in initial-cluster.");
-    honoured(
+    honored(
         "data-dir",
         Kind.FILE,
         "",
         "Path to the data directory, which is created if it is missing. Defaults to"
             + " <name>.mooring.");
-    honoured(
+    honored(
         "config-file",
         Kind.FILE,
         "",
         "Path to a YAML or JSON configuration file. Flags and environment variables override it.");
-    honoured(
+    honored(
         "preset",
         Kind.TEXT,
         "",
         "Set of defaults to apply. The only preset, registry, configures compaction, the expiry"
             + " guard and override retention for a service registry.");
-    honoured(
+    honored(
         "listen-client-urls",
         Kind.URLS,
         "http://localhost:2379",
         "URLs to listen on for client traffic. The host must be an IP address or localhost. Use"
             + " unix:///path for a Unix socket.");
-    honoured(
+    honored(
         "advertise-client-urls",
         Kind.URLS,
         "http://localhost:2379",
         "Client URLs to advertise to the cluster and to clients. Required if a flag or variable"
             + " sets listen-client-urls.");
-    honoured(
+    honored(
         "listen-peer-urls",
         Kind.URLS,
         "http://localhost:2380",
         "URLs to listen on for traffic from other members. The host must be an IP address or"
             + " localhost.");
-    honoured(
+    honored(
         "listen-client-http-urls",
         Kind.URLS,
         "",
         "URLs to listen on for HTTP client traffic. If set, listen-client-urls serve only gRPC.");
-    honoured(
+    honored(
         "heartbeat-interval",
         Kind.MILLISECONDS,
         "100",
         "Time between the leader's heartbeats, in milliseconds (1 to 10000).");
-    honoured(
+    honored(
         "election-timeout",
         Kind.MILLISECONDS,
         "1000",
@@ -132,19 +132,19 @@ public final class FlagCatalogue {
 
   private void storage() {
     group = Group.STORAGE;
-    honoured(
+    honored(
         "storage-engine",
         Kind.TEXT,
         "lmdb",
         "Storage engine: lmdb, rocksdb, memory or a plug-in. If set, data from another engine is"
             + " converted at startup. If unset, an existing data directory keeps its engine.");
-    honoured(
+    honored(
         "engine-option",
         Kind.PAIRS,
         "",
         "Storage engine option as NAME=VALUE or ENGINE.NAME=VALUE, such as cache-bytes=1GiB. Can be"
             + " repeated. Run mooring config show to list the options.");
-    honoured(
+    honored(
         "quota-backend-bytes",
         Kind.BYTES,
         "0",
@@ -155,13 +155,13 @@ public final class FlagCatalogue {
         Kind.NUMBER,
         "10000",
         "The Raft log is truncated by size as the storage engine syncs.");
-    honoured(
+    honored(
         "wal-dir",
         Kind.FILE,
         "",
         "Directory for the Raft log, typically on a dedicated disk. An existing log is moved there"
             + " at startup.");
-    honoured(
+    honored(
         "unsafe-no-fsync",
         Kind.SWITCH,
         "false",
@@ -191,50 +191,50 @@ public final class FlagCatalogue {
 
   private void cluster() {
     group = Group.CLUSTER;
-    honoured(
+    honored(
         "initial-advertise-peer-urls",
         Kind.URLS,
         "http://localhost:2380",
         "Peer URLs to advertise to the other members. At bootstrap, the member ID is derived from"
             + " them.");
-    honoured(
+    honored(
         "initial-cluster",
         Kind.TEXT,
         "",
         "Initial members as NAME=URL pairs separated by commas. Must include this member with its"
             + " advertised peer URLs. Defaults to a single-member cluster.");
-    honoured(
+    honored(
         "initial-cluster-state",
         Kind.TEXT,
         "new",
         "What a member without data does. new: bootstrap a cluster. existing: join after member"
             + " add. join: join a cluster or replace a lost member automatically; only mooring init"
             + " bootstraps. auto: like join, but also bootstrap automatically.");
-    honoured(
+    honored(
         "initial-cluster-token",
         Kind.SECRET,
         "etcd-cluster",
         "Token from which the cluster and member IDs are derived. With initial-cluster-state join"
             + " or auto it also admits new members, so keep it secret.");
-    honoured(
+    honored(
         "strict-reconfig-check",
         Kind.SWITCH,
         "true",
         "Reject membership changes that could cause a loss of quorum.");
-    honoured(
+    honored(
         "pre-vote",
         Kind.SWITCH,
         "true",
         "Check that an election can be won before starting it, so that a partitioned member does"
             + " not disrupt the cluster.");
-    honoured("max-learners", Kind.NUMBER, "1", "Maximum number of learners in the cluster.");
-    honoured(
+    honored("max-learners", Kind.NUMBER, "1", "Maximum number of learners in the cluster.");
+    honored(
         "force-new-cluster",
         Kind.SWITCH,
         "false",
         "Make this member a single-member cluster at startup and keep its data, like mooring"
             + " recover. Ignored if the previous startup also had this flag.");
-    honoured(
+    honored(
         "moved-from",
         Kind.TEXT,
         "",
@@ -251,50 +251,50 @@ public final class FlagCatalogue {
   }
 
   private void discovery() {
-    honoured(
+    honored(
         "discovery-srv",
         Kind.TEXT,
         "",
         "DNS domain whose _etcd-server-ssl._tcp (https) and _etcd-server._tcp (http) SRV records"
             + " list the initial members. Cannot be combined with initial-cluster.");
-    honoured(
+    honored(
         "discovery-srv-name",
         Kind.TEXT,
         "",
         "Suffix for the SRV records of discovery-srv: x selects _etcd-server-ssl-x and"
             + " _etcd-server-x.");
-    honoured(
+    honored(
         "discovery-endpoints",
         Kind.LIST,
         "",
         "Endpoints of a running Mooring or etcd cluster to use as the discovery service. Requires"
             + " discovery-token, and cannot be combined with initial-cluster or discovery-srv.");
-    honoured(
+    honored(
         "discovery-token",
         Kind.SECRET,
         "",
         "Token that identifies the new cluster in the discovery service.");
-    honoured(
+    honored(
         "discovery-request-timeout",
         Kind.DURATION,
         "5s",
         "Timeout for requests to the discovery service.");
-    honoured(
+    honored(
         "discovery-cacert", Kind.FILE, "", "CA certificate for verifying the discovery service.");
-    honoured(
+    honored(
         "discovery-cert", Kind.FILE, "", "Client certificate to present to the discovery service.");
-    honoured("discovery-key", Kind.FILE, "", "Private key for discovery-cert.");
-    honoured(
+    honored("discovery-key", Kind.FILE, "", "Private key for discovery-cert.");
+    honored(
         "discovery-insecure-skip-tls-verify",
         Kind.SWITCH,
         "false",
         "Skip verification of the discovery service's certificate. This is insecure.");
-    honoured(
+    honored(
         "discovery-user",
         Kind.SECRET,
         "",
         "User name for the discovery service, or NAME:PASSWORD if discovery-password is not set.");
-    honoured("discovery-password", Kind.SECRET, "", "Password of discovery-user.");
+    honored("discovery-password", Kind.SECRET, "", "Password of discovery-user.");
     String connection = "Discovery uses a single connection, which is closed after bootstrap.";
     noted("discovery-dial-timeout", Kind.DURATION, "2s", connection);
     noted("discovery-keepalive-time", Kind.DURATION, "2s", connection);
@@ -309,42 +309,42 @@ public final class FlagCatalogue {
 
   private void limits() {
     group = Group.LIMITS;
-    honoured(
+    honored(
         "max-request-bytes",
         Kind.BYTES,
         "1572864",
         "Maximum size of a client request. Values above 64 MiB are lowered to 64 MiB.");
-    honoured("max-txn-ops", Kind.NUMBER, "128", "Maximum number of operations in a transaction.");
-    honoured(
+    honored("max-txn-ops", Kind.NUMBER, "128", "Maximum number of operations in a transaction.");
+    honored(
         "max-concurrent-streams",
         Kind.NUMBER,
         "10000",
         "Maximum number of concurrent streams per client connection. 0 means no limit.");
-    honoured(
+    honored(
         "max-connections",
         Kind.NUMBER,
         "20000",
         "Maximum number of client connections to this member. The open file limit may lower it.");
-    honoured(
+    honored(
         "max-held-log-bytes",
         Kind.BYTES,
         "1073741824",
         "Maximum size of the Raft log retained for lagging members. A member that falls further"
             + " behind receives a Raft snapshot. 0 retains none.");
-    honoured(
+    honored(
         "snapshot-send-rate-bytes",
         Kind.BYTES,
         "67108864",
         "Maximum rate at which the leader sends Raft snapshots to all members, in bytes per second"
             + " (at least 1 MiB). Keep it well above the write rate.");
-    honoured(
+    honored(
         "lease-expiry-guard",
         Kind.NUMBER,
         "0",
         "Defer lease expiry when more than this percentage of regularly renewed leases, and more"
             + " than 1,000, stop being renewed together. 0 disables this guard. Use the same value"
             + " on all members.");
-    honoured(
+    honored(
         "lease-expiry-guard-prefixes",
         Kind.LIST,
         Disclosure.ALL,
@@ -352,22 +352,22 @@ public final class FlagCatalogue {
         "Defer lease expiry under a key prefix when more than a percentage (1 to 99) of its leases"
             + " stop being renewed together. /pay/=30 guards one prefix, and /services/*=50 guards"
             + " each directory separately. Use the same value on all members.");
-    honoured(
+    honored(
         "watch-progress-notify-interval",
         Kind.DURATION,
         "10m",
         "Time between progress notifications on idle watches (at least 100ms).");
-    honoured(
+    honored(
         "grpc-keepalive-min-time",
         Kind.DURATION,
         "5s",
         "Minimum time between a client's pings. Clients that ping more often are disconnected.");
-    honoured(
+    honored(
         "grpc-keepalive-interval",
         Kind.DURATION,
         "2h0m0s",
         "Idle time after which the server pings a client. 0 disables pings.");
-    honoured(
+    honored(
         "grpc-keepalive-timeout",
         Kind.DURATION,
         "20s",
@@ -378,20 +378,20 @@ public final class FlagCatalogue {
 
   private void compaction() {
     group = Group.COMPACTION;
-    honoured(
+    honored(
         "auto-compaction-mode",
         Kind.TEXT,
         "periodic",
         "Unit of auto-compaction-retention: periodic for time, or revision for a number of"
             + " revisions.");
-    honoured(
+    honored(
         "auto-compaction-retention",
         Kind.TEXT,
         Disclosure.SINGLE_VALUE,
         "0",
         "History to keep: hours or a duration such as 30m in periodic mode, or a number of"
             + " revisions in revision mode. 0 keeps all history.");
-    honoured(
+    honored(
         "auto-compaction-by-space",
         Kind.SWITCH,
         "false",
@@ -412,31 +412,31 @@ public final class FlagCatalogue {
 
   private void catalogue() {
     group = Group.CATALOGUE;
-    honoured(
+    honored(
         "catalogue",
         Kind.SWITCH,
         "true",
         "Maintain the service catalog and serve it at /catalogue/v1/. DNS, health checks, and the"
             + " Consul and Eureka APIs require it.");
-    honoured(
+    honored(
         "catalogue-prefixes",
         Kind.LIST,
         Disclosure.ALL,
         "",
         "Additional key prefixes to read into the service catalog, as LAYOUT=PREFIX, such as"
             + " go-zero=user.rpc or grpc=/rpc.");
-    honoured(
+    honored(
         "catalogue-max-bytes",
         Kind.BYTES,
         "0",
         "Maximum heap for the service catalog (at least 64 KiB). 0 means one eighth of the heap.");
-    honoured(
+    honored(
         "orphaned-control-retention",
         Kind.DURATION,
         "0s",
         "Time after which a drain or weight override is removed once its instance is gone. 0 keeps"
             + " overrides indefinitely.");
-    honoured(
+    honored(
         "health-check-networks",
         Kind.LIST,
         Disclosure.ALL,
@@ -447,36 +447,36 @@ public final class FlagCatalogue {
 
   private void logging() {
     group = Group.LOGGING;
-    honoured(
+    honored(
         "log-level",
         Kind.TEXT,
         "info",
         "Log level: debug, info, warn, error, dpanic, panic or fatal. A change in the configuration"
             + " file takes effect within seconds, without a restart.");
-    honoured(
+    honored(
         "log-format",
         Kind.TEXT,
         "auto",
         "Log format: json, console or auto. auto selects console on a terminal and json"
             + " otherwise.");
-    honoured(
+    honored(
         "log-outputs",
         Kind.LIST,
         Disclosure.SINGLE_VALUE,
         "default",
         "Log destinations: default (stderr), stderr, stdout or file paths. Startup fails if a file"
             + " is not writable.");
-    honoured(
+    honored(
         "logger",
         Kind.TEXT,
         "zap",
         "Accepted for compatibility with etcd. The only valid value is zap.");
-    honoured(
+    honored(
         "enable-log-rotation",
         Kind.SWITCH,
         "false",
         "Rotate the files in log-outputs according to log-rotation-config-json.");
-    honoured(
+    honored(
         "log-rotation-config-json",
         Kind.TEXT,
         Disclosure.ALL,
@@ -484,34 +484,34 @@ public final class FlagCatalogue {
         "Log rotation settings as JSON. maxsize is the file size in megabytes. maxage (days) and"
             + " maxbackups limit the old files; 0 keeps all. localtime uses local time in file"
             + " names, and compress enables gzip.");
-    honoured(
+    honored(
         "audit-log",
         Kind.TEXT,
         Disclosure.SINGLE_VALUE,
         "",
         "Path to the audit log, which records who changed what and when. If empty, auditing is"
             + " disabled.");
-    honoured(
+    honored(
         "audit-log-leased-keys",
         Kind.SWITCH,
         "false",
         "Also record leases and leased keys, such as instances and locks, in the audit log.");
-    honoured(
+    honored(
         "warning-apply-duration",
         Kind.DURATION,
         "100ms",
         "Log a warning if applying a write or executing a read takes longer than this.");
-    honoured(
+    honored(
         "warning-unary-request-duration",
         Kind.DURATION,
         "300ms",
         "Log a warning, with the cause, if a unary request takes longer than this.");
-    honoured(
+    honored(
         "metrics",
         Kind.TEXT,
         "basic",
         "Level of detail for metrics: basic, or extensive to add gRPC latency histograms.");
-    honoured(
+    honored(
         "listen-metrics-urls",
         Kind.URLS,
         "",
@@ -526,97 +526,97 @@ public final class FlagCatalogue {
 
   private void security() {
     group = Group.SECURITY;
-    honoured(
+    honored(
         "certs-dir",
         Kind.FILE,
         "",
         "This member's certificate directory, as created by mooring cert. It sets the client and"
             + " peer TLS flags; flags that you set explicitly take precedence.");
-    honoured(
+    honored(
         "cert-file",
         Kind.FILE,
         "",
         "Server certificate for https client URLs. Requires key-file. Changed files are reloaded"
             + " automatically.");
-    honoured("key-file", Kind.FILE, "", "Private key for cert-file, as unencrypted PEM.");
-    honoured(
+    honored("key-file", Kind.FILE, "", "Private key for cert-file, as unencrypted PEM.");
+    honored(
         "trusted-ca-file",
         Kind.FILE,
         "",
         "CA certificates for verifying clients. If set, every TLS client must present a"
             + " certificate.");
-    honoured(
+    honored(
         "client-cert-auth",
         Kind.SWITCH,
         "false",
         "Require client certificates, and use the common name as the user name. Without"
             + " trusted-ca-file, every CA that the system trusts is accepted.");
-    honoured(
+    honored(
         "client-cert-file",
         Kind.FILE,
         "",
         "Accepted for compatibility with etcd. The certificate is validated but not used, because"
             + " members do not connect to client URLs.");
-    honoured("client-key-file", Kind.FILE, "", "Private key for client-cert-file.");
-    honoured(
+    honored("client-key-file", Kind.FILE, "", "Private key for client-cert-file.");
+    honored(
         "client-crl-file", Kind.FILE, "", "Certificate revocation list for client certificates.");
-    honoured(
+    honored(
         "client-cert-allowed-cn",
         Kind.LIST,
         Disclosure.ALL,
         "",
         "Common names allowed in client certificates. Cannot be combined with"
             + " client-cert-allowed-hostname.");
-    honoured(
+    honored(
         "client-cert-allowed-hostname",
         Kind.LIST,
         "",
         "Host names allowed in client certificates. Cannot be combined with"
             + " client-cert-allowed-cn.");
-    honoured(
+    honored(
         "auto-tls",
         Kind.SWITCH,
         "false",
         "Generate a self-signed certificate for client URLs if cert-file is not set.");
-    honoured(
+    honored(
         "peer-cert-file",
         Kind.FILE,
         "",
         "Certificate for https peer URLs. Requires peer-key-file. Changed files are reloaded"
             + " automatically.");
-    honoured("peer-key-file", Kind.FILE, "", "Private key for peer-cert-file, as unencrypted PEM.");
-    honoured(
+    honored("peer-key-file", Kind.FILE, "", "Private key for peer-cert-file, as unencrypted PEM.");
+    honored(
         "peer-trusted-ca-file",
         Kind.FILE,
         "",
         "CA certificates for verifying other members. If set, every member must present a"
             + " certificate.");
-    honoured(
+    honored(
         "peer-client-cert-auth",
         Kind.SWITCH,
         "false",
         "Require certificates from other members. peer-trusted-ca-file implies this; without that"
             + " file, every CA that the system trusts is accepted.");
-    honoured(
+    honored(
         "peer-client-cert-file",
         Kind.FILE,
         "",
         "Certificate to present when connecting to other members. Defaults to peer-cert-file.");
-    honoured("peer-client-key-file", Kind.FILE, "", "Private key for peer-client-cert-file.");
-    honoured("peer-crl-file", Kind.FILE, "", "Certificate revocation list for peer certificates.");
-    honoured(
+    honored("peer-client-key-file", Kind.FILE, "", "Private key for peer-client-cert-file.");
+    honored("peer-crl-file", Kind.FILE, "", "Certificate revocation list for peer certificates.");
+    honored(
         "peer-auto-tls",
         Kind.SWITCH,
         "false",
         "Generate a self-signed certificate for peer URLs if peer-cert-file is not set.");
-    honoured(
+    honored(
         "peer-cert-allowed-cn",
         Kind.LIST,
         Disclosure.ALL,
         "",
         "Common names allowed in peer certificates. Cannot be combined with"
             + " peer-cert-allowed-hostname.");
-    honoured(
+    honored(
         "peer-cert-allowed-hostname",
         Kind.LIST,
         "",
@@ -626,44 +626,44 @@ public final class FlagCatalogue {
         Kind.SWITCH,
         "false",
         "A connecting member's address is never compared with its certificate.");
-    honoured(
+    honored(
         "self-signed-cert-validity",
         Kind.NUMBER,
         "1",
         "Validity of the certificates generated by auto-tls and peer-auto-tls, in years (at most"
             + " 100).");
-    honoured(
+    honored(
         "cipher-suites",
         Kind.LIST,
         Disclosure.ALL,
         "",
         "TLS 1.2 cipher suites to allow, by their Go names. Cannot be set if tls-min-version is"
             + " TLS1.3.");
-    honoured("tls-min-version", Kind.TEXT, "TLS1.2", "Minimum TLS version: TLS1.2 or TLS1.3.");
-    honoured(
+    honored("tls-min-version", Kind.TEXT, "TLS1.2", "Minimum TLS version: TLS1.2 or TLS1.3.");
+    honored(
         "tls-max-version",
         Kind.TEXT,
         "",
         "Maximum TLS version: TLS1.2 or TLS1.3. If empty, both are allowed.");
-    honoured(
+    honored(
         "tls-provider",
         Kind.TEXT,
         "auto",
         "TLS provider for listeners: auto, jdk or boringssl. A listener that cannot use BoringSSL"
             + " falls back to the JDK and logs the reason.");
-    honoured(
+    honored(
         "cors",
         Kind.LIST,
         "",
         "Origins whose web pages may call this member, such as https://console.example. * allows"
             + " all origins. By default, none are allowed.");
-    honoured(
+    honored(
         "host-whitelist",
         Kind.LIST,
         "*",
         "Host names accepted in HTTP requests without TLS, as protection against DNS rebinding. *"
             + " allows all names.");
-    honoured(
+    honored(
         "auth-token",
         Kind.TEXT,
         Disclosure.PUBLIC_OPTIONS,
@@ -671,12 +671,12 @@ public final class FlagCatalogue {
         "Authentication token type: simple, or jwt followed by the options sign-method, pub-key,"
             + " priv-key and ttl, as in jwt,sign-method=RS256,priv-key=FILE. For HS256, HS384 and"
             + " HS512, the secret is every byte of the priv-key file.");
-    honoured(
+    honored(
         "auth-token-ttl",
         Kind.NUMBER,
         "300",
         "Idle time after which a simple token expires, in seconds.");
-    honoured(
+    honored(
         "bcrypt-cost",
         Kind.NUMBER,
         "10",
@@ -691,70 +691,70 @@ public final class FlagCatalogue {
     group = Group.DIALECTS;
     String name = dialect.name();
     String api = Character.toUpperCase(name.charAt(0)) + name.substring(1) + " API";
-    honoured(
+    honored(
         "listen-" + name,
         Kind.TEXT,
         "",
         "IP address and port, or an https URL, on which to serve the "
             + api
             + ". If empty, the API is disabled.");
-    honoured(
+    honored(
         name + "-namespace",
         Kind.TEXT,
         "default",
         "Namespace for " + api + " requests that do not specify one.");
     for (DialectFlags.Option option : dialect.options()) {
-      honoured(name + "-" + option.name(), option.kind(), option.defaultValue(), option.help());
+      honored(name + "-" + option.name(), option.kind(), option.defaultValue(), option.help());
     }
   }
 
   private void dns() {
     group = Group.DNS;
-    honoured(
+    honored(
         "listen-dns",
         Kind.TEXT,
         "",
         "IP address and port on which to serve DNS over UDP and TCP, such as 127.0.0.1:8600. If"
             + " empty, DNS is disabled.");
-    honoured(
+    honored(
         "dns-domain",
         Kind.TEXT,
         "mooring",
         "DNS domain. Services resolve as <name>.service.<domain>.");
-    honoured(
+    honored(
         "dns-datacenter",
         Kind.TEXT,
         "dc1",
         "Datacenter label. Services also resolve as <name>.service.<datacenter>.<domain>.");
-    honoured(
+    honored(
         "dns-ttl",
         Kind.DURATION,
         "1s",
         "TTL of DNS responses, including negative ones, in whole seconds from 0s to 24h.");
-    honoured(
+    honored(
         "dns-prefixes",
         Kind.LIST,
         Disclosure.ALL,
         "",
         "Key prefixes of the instances to serve over DNS. If empty, all instances are served, or"
             + " none when authentication is enabled.");
-    honoured(
+    honored(
         "dns-rate-limit",
         Kind.NUMBER,
         String.valueOf(Limits.DNS_RATE),
         "Maximum number of UDP responses per second to one address. 0 means no limit.");
-    honoured(
+    honored(
         "dns-max-udp-bytes",
         Kind.BYTES,
         "1232",
         "Maximum size of a UDP response with EDNS (512 to 16384).");
-    honoured(
+    honored(
         "dns-max-records",
         Kind.NUMBER,
         "0",
         "Maximum number of records in a DNS response. 0 returns all that fit. BIND accepts at most"
             + " 100.");
-    honoured(
+    honored(
         "dns-label-owners",
         Kind.LIST,
         Disclosure.ALL,
@@ -765,15 +765,15 @@ public final class FlagCatalogue {
 
   private void other() {
     group = Group.OTHER;
-    honoured(
+    honored(
         "feature-gates",
         Kind.LIST,
         Disclosure.ALL,
         "",
         "etcd feature gates as Name=true or Name=false. The names are validated but have no"
             + " effect.");
-    honoured("enable-grpc-gateway", Kind.SWITCH, "true", "Serve the etcd API as JSON under /v3/.");
-    honoured(
+    honored("enable-grpc-gateway", Kind.SWITCH, "true", "Serve the etcd API as JSON under /v3/.");
+    honored(
         "console",
         Kind.SWITCH,
         "true",
@@ -801,11 +801,11 @@ public final class FlagCatalogue {
     }
   }
 
-  private void honoured(String name, Kind kind, String defaultValue, String help) {
-    honoured(name, kind, Disclosure.of(kind), defaultValue, help);
+  private void honored(String name, Kind kind, String defaultValue, String help) {
+    honored(name, kind, Disclosure.of(kind), defaultValue, help);
   }
 
-  private void honoured(
+  private void honored(
       String name, Kind kind, Disclosure disclosure, String defaultValue, String help) {
     add(new Flag(name, kind, defaultValue, group, Treatment.HONOURED, disclosure, help));
   }

@@ -32,10 +32,11 @@ record FlagGuess(String name, int distance) {
    */
   static @Nullable FlagGuess of(String key, Collection<String> known) {
     FlagGuess best = null;
-    for (String reading : readings(key)) {
-      String name = Nearest.flag(reading, known);
+    for (String reading : candidateNames(key)) {
+      String name = Suggestions.flag(reading, known);
       if (name != null) {
-        int distance = Nearest.distance(Nearest.normalize(reading), Nearest.normalize(name));
+        int distance =
+            Suggestions.distance(Suggestions.normalize(reading), Suggestions.normalize(name));
         if (best == null || distance < best.distance) {
           best = new FlagGuess(name, distance);
         }
@@ -47,7 +48,7 @@ record FlagGuess(String name, int distance) {
   /**
    * Returns the key prefixed with each subset of its enclosing blocks, starting with the full set.
    */
-  private static List<String> readings(String key) {
+  private static List<String> candidateNames(String key) {
     String[] parts = key.toLowerCase(Locale.ROOT).split("\\.", -1);
     List<String> readings = new ArrayList<>();
     readings.add(parts[parts.length - 1].replaceFirst("^(mooring|etcd)[_-]", ""));

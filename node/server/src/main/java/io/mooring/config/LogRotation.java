@@ -44,7 +44,7 @@ public record LogRotation(
     Map<String, Entry> json = parse(setting);
     for (String key : json.keySet()) {
       if (!KEYS.contains(key)) {
-        settings.ignore(setting.unknown("key", key, KEYS));
+        settings.reportUnknown(setting.unknown("key", key, KEYS));
       }
     }
     int megabytes = number(setting, json, "maxsize");
@@ -69,7 +69,7 @@ public record LogRotation(
     } catch (YAMLException e) {
       // Reported below.
     }
-    throw setting.refuse("must be a JSON object such as " + DEFAULT);
+    throw setting.invalid("must be a JSON object such as " + DEFAULT);
   }
 
   /**
@@ -77,17 +77,17 @@ public record LogRotation(
    * would never be reached.
    */
   private static int number(Setting setting, Map<String, Entry> json, String key) {
-    Long number = Spellings.wholeNumber(text(json, key));
+    Long number = ValueParser.wholeNumber(text(json, key));
     if (number == null) {
-      throw setting.refuse(key + " must be a whole number");
+      throw setting.invalid(key + " must be a whole number");
     }
     return (int) Math.max(0, Math.min(number, MAX_NUMBER));
   }
 
   private static boolean isTrue(Setting setting, Map<String, Entry> json, String key) {
-    Boolean on = Spellings.bool(text(json, key));
+    Boolean on = ValueParser.bool(text(json, key));
     if (on == null) {
-      throw setting.refuse(key + " must be true or false");
+      throw setting.invalid(key + " must be true or false");
     }
     return on;
   }

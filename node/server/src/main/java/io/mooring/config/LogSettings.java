@@ -79,6 +79,6 @@ final class LogSettings {
     } catch (URISyntaxException e) {
       // Reported below.
     }
-    throw setting.refuse("a file URL must have the form file:///var/log/mooring.log");
+    throw setting.invalid("a file URL must have the form file:///var/log/mooring.log");
   }
 }

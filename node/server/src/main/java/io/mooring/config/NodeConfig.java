@@ -108,7 +108,7 @@ public record NodeConfig(
     }
     // Clients print the name, and it is part of the default data directory path.
     if (setting.text().chars().anyMatch(Character::isISOControl)) {
-      throw setting.refuse("must not contain control characters");
+      throw setting.invalid("must not contain control characters");
     }
     return setting.text();
   }
@@ -137,10 +137,10 @@ public record NodeConfig(
     for (String part : setting.list()) {
       String[] pair = part.split("=", -1);
       if (!FEATURE_GATES.contains(pair[0].strip())) {
-        throw setting.refuse("unrecognized feature gate: " + ConfigException.quote(pair[0]));
+        throw setting.invalid("unrecognized feature gate: " + ConfigException.quote(pair[0]));
       }
-      if (pair.length != 2 || Spellings.bool(pair[1]) == null) {
-        throw setting.refuse("must be Name=true or Name=false, comma separated");
+      if (pair.length != 2 || ValueParser.bool(pair[1]) == null) {
+        throw setting.invalid("must be Name=true or Name=false, comma separated");
       }
     }
   }
@@ -357,7 +357,7 @@ public record NodeConfig(
       for (String text : setting.list()) {
         GuardedPrefix prefix = GuardedPrefix.parse(text);
         if (prefix == null) {
-          throw setting.refuse(
+          throw setting.invalid(
               "each entry must be PREFIX=PERCENT or PREFIX*=PERCENT with a percentage from 1 to 99,"
                   + " such as /services/*=50");
         }
@@ -401,7 +401,7 @@ public record NodeConfig(
       Setting election = settings.get("election-timeout");
       long electionTimeoutMs = election.number(1, 50_000);
       if (electionTimeoutMs < 5 * heartbeatMs) {
-        throw election.refuse("must be at least 5 times heartbeat-interval (" + heartbeatMs + ")");
+        throw election.invalid("must be at least 5 times heartbeat-interval (" + heartbeatMs + ")");
       }
       long progressNs = settings.get("watch-progress-notify-interval").durationOrDefaultNs();
       return new Timing(
@@ -446,7 +446,7 @@ public record NodeConfig(
       Long ns =
           hours == null ? GoDuration.parse(setting.text()) : (Long) TimeUnit.HOURS.toNanos(hours);
       if (ns == null) {
-        throw setting.refuse("must be a non-negative number of hours, or a duration such as 10m");
+        throw setting.invalid("must be a non-negative number of hours, or a duration such as 10m");
       }
       if (ns < 0) {
         setting.warn("is negative; compaction is disabled");
@@ -463,7 +463,7 @@ public record NodeConfig(
       }
       // For a duration, etcd keeps one revision per nanosecond, which in effect is all of them.
       if (GoDuration.parse(setting.text()) == null) {
-        throw setting.refuse("must be a non-negative number of revisions");
+        throw setting.invalid("must be a non-negative number of revisions");
       }
       setting.warn(
           "is not a number of revisions, which auto-compaction-mode requires; compaction is"
@@ -475,7 +475,7 @@ public record NodeConfig(
      * Parses a non-negative number, or returns null. For this setting, etcd reads 010 as decimal.
      */
     private static @Nullable Long count(Setting setting) {
-      Long number = Spellings.wholeNumber(setting.text().replaceFirst("^\\+?0+(?=[0-9])", ""));
+      Long number = ValueParser.wholeNumber(setting.text().replaceFirst("^\\+?0+(?=[0-9])", ""));
       return number == null || number < 0 ? null : number;
     }
   }
@@ -520,7 +520,7 @@ public record NodeConfig(
         } else if (origin.matches("unixs?:.*")) {
           setting.warn("a Unix socket is not an origin and is ignored");
         } else {
-          throw setting.refuse(
+          throw setting.invalid(
               "must be * or a list of origins such as https://console.example:8443");
         }
       }

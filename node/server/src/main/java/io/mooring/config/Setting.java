@@ -41,7 +41,7 @@ public record Setting(
   /**
    * Returns an exception that names the flag, its value, the violated rule and where it was set.
    */
-  ConfigException refuse(String rule) {
+  ConfigException invalid(String rule) {
     String mistake = PastedText.inValue(flag, value);
     return describe(mistake == null ? rule : rule + "; " + mistake);
   }
@@ -62,7 +62,7 @@ public record Setting(
    * @param noun what the name denotes, such as {@code option}
    */
   UnknownSetting unknown(String noun, String name, Collection<String> known) {
-    String meant = Nearest.of(name, known);
+    String meant = Suggestions.of(name, known);
     // Omit a name that resembles no known one: it may be the part of a secret that follows a comma.
     String consequence =
         meant == null
@@ -85,9 +85,9 @@ public record Setting(
 
   /** Parses a boolean. */
   boolean isTrue() {
-    Boolean on = Spellings.bool(value);
+    Boolean on = ValueParser.bool(value);
     if (on == null) {
-      throw refuse("must be true or false");
+      throw invalid("must be true or false");
     }
     return on;
   }
@@ -101,14 +101,15 @@ public record Setting(
         return word;
       }
     }
-    throw refuse("must be one of " + String.join(", ", words) + Nearest.hint(text(), words, ""));
+    throw invalid(
+        "must be one of " + String.join(", ", words) + Suggestions.hint(text(), words, ""));
   }
 
   /** Parses an integer from {@code min} to {@code max}. */
   long number(long min, long max) {
     long number = number();
     if (number < min || number > max) {
-      throw refuse(
+      throw invalid(
           max == Long.MAX_VALUE ? "must be at least " + min : "must be from " + min + " to " + max);
     }
     return number;
@@ -118,12 +119,12 @@ public record Setting(
   long number() {
     Long number =
         switch (flag.kind()) {
-          case BYTES -> Spellings.bytes(value);
-          case MILLISECONDS -> Spellings.milliseconds(value);
-          default -> Spellings.wholeNumber(value);
+          case BYTES -> ValueParser.bytes(value);
+          case MILLISECONDS -> ValueParser.milliseconds(value);
+          default -> ValueParser.wholeNumber(value);
         };
     if (number == null) {
-      throw refuse(
+      throw invalid(
           switch (flag.kind()) {
             case BYTES -> "must be a whole number, optionally followed by KiB, MiB, GiB or TiB";
             case MILLISECONDS -> "must be a whole number of milliseconds";
@@ -156,10 +157,10 @@ public record Setting(
   long durationNs() {
     Long ns = GoDuration.parse(value.strip());
     if (ns == null && source == Source.FILE) {
-      ns = Spellings.wholeNumber(value);
+      ns = ValueParser.wholeNumber(value);
     }
     if (ns == null) {
-      throw refuse("must be a duration such as 100ms, 10s or 1h30m");
+      throw invalid("must be a duration such as 100ms, 10s or 1h30m");
     }
     return Math.max(0, Math.min(ns, MAX_DURATION_NS));
   }
@@ -187,7 +188,7 @@ public record Setting(
     try {
       return text.isEmpty() ? null : Path.of(text);
     } catch (InvalidPathException e) {
-      throw refuse(
+      throw invalid(
           "must be a valid path; non-ASCII characters require a locale such as LANG=C.UTF-8");
     }
   }
@@ -196,7 +197,7 @@ public record Setting(
    * Checks the syntax of numbers, durations and booleans, even for flags that have no effect in
    * this version.
    */
-  void checkForm() {
+  void checkSyntax() {
     switch (flag.kind()) {
       case NUMBER, BYTES, MILLISECONDS -> number();
       case DURATION -> durationNs();

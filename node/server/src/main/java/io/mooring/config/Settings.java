@@ -65,12 +65,12 @@ public final class Settings {
     }
     settings.addCertsDirectory();
     settings.addPreset();
-    settings.checkTreatment();
+    settings.reportIneffectiveSettings();
     return settings;
   }
 
   /** Returns whether any {@code MOORING_} variable in the environment sets a flag. */
-  public static boolean hasOwnVariable(Map<String, String> environment) {
+  public static boolean hasMooringVariable(Map<String, String> environment) {
     return FlagCatalogue.instance().all().stream()
         .anyMatch(flag -> !environment.getOrDefault(flag.variable(PREFIXES.get(0)), "").isEmpty());
   }
@@ -120,7 +120,7 @@ public final class Settings {
   }
 
   /** Reports a setting whose name is unknown. */
-  void ignore(UnknownSetting setting) {
+  void reportUnknown(UnknownSetting setting) {
     unknown.add(setting);
     warn(setting.warning());
   }
@@ -159,17 +159,17 @@ public final class Settings {
   private void reportUnknownVariable(String variable, String value) {
     for (String prefix : PREFIXES) {
       if (variable.regionMatches(true, 0, prefix, 0, prefix.length())) {
-        String meant = value.isEmpty() ? null : meantVariable(prefix, variable);
+        String meant = value.isEmpty() ? null : suggestedVariable(prefix, variable);
         if (meant != null) {
-          ignore(UnknownSetting.of("unknown environment variable", variable, meant));
+          reportUnknown(UnknownSetting.of("unknown environment variable", variable, meant));
         } else if (variable.startsWith(prefix)) {
-          note("unknown environment variable " + Secrets.plainPart(variable) + " is ignored");
+          note("unknown environment variable " + Secrets.safePrefix(variable) + " is ignored");
         }
       }
     }
   }
 
-  private static @Nullable String meantVariable(String prefix, String variable) {
+  private static @Nullable String suggestedVariable(String prefix, String variable) {
     String name = variable.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '-');
     if (name.matches(ADDRESS_VARIABLE) || ConfigFile.isObsolete(name)) {
       return null;
@@ -183,7 +183,7 @@ public final class Settings {
         variables.put(other.substring(prefix.length()), other);
       }
     }
-    String meant = Nearest.flag(name, variables.keySet());
+    String meant = Suggestions.flag(name, variables.keySet());
     return meant == null ? null : variables.get(meant);
   }
 
@@ -248,15 +248,15 @@ public final class Settings {
   }
 
   /** Reports settings that have no effect, or probably not the intended one. */
-  private void checkTreatment() {
+  private void reportIneffectiveSettings() {
     for (Setting setting : byName.values()) {
       Flag flag = setting.flag();
-      setting.checkForm();
+      setting.checkSyntax();
       if (flag.name().equals("config")) {
         String meant = "config-file";
-        ignore(
+        reportUnknown(
             new UnknownSetting(
-                setting.origin() + " is ignored, as in etcd" + Nearest.suggest(meant), meant));
+                setting.origin() + " is ignored, as in etcd" + Suggestions.suggest(meant), meant));
       } else if (flag.treatment() == Treatment.NOTED) {
         notes.add(flag.name() + " is accepted but has no effect: " + flag.help());
       } else {

@@ -39,7 +39,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
           "/etc/ssl/cert.pem");
 
   /** Maps the cipher suite aliases that etcd accepts to their Java names. */
-  private static final Map<String, String> SHORT_SUITES =
+  private static final Map<String, String> SUITE_ALIASES =
       Map.of(
           "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305", "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
           "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305",
@@ -48,7 +48,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
   /**
    * Go's cipher suites that lack forward secrecy or AEAD. They are used only if listed explicitly.
    */
-  private static final List<String> OLDER_SUITES =
+  private static final List<String> WEAK_SUITES =
       List.of(
           "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA",
           "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA",
@@ -142,13 +142,13 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
             "client-crl-file",
             "client-cert-allowed-cn",
             "client-cert-allowed-hostname")) {
-      ignore(settings.get(name), "no client URL uses TLS");
+      warnIgnored(settings.get(name), "no client URL uses TLS");
     }
     return TlsConfig.NONE;
   }
 
   /** Warns that a setting has no effect, if it is enabled or has a value. */
-  private static void ignore(Setting setting, String reason) {
+  private static void warnIgnored(Setting setting, String reason) {
     if (setting.flag().kind() == Flag.Kind.SWITCH ? setting.isTrue() : !setting.text().isEmpty()) {
       setting.warn("has no effect: " + reason);
     }
@@ -171,11 +171,11 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     boolean without12 = version(min).equals("1.3");
     boolean without13 = version(max).equals("1.2");
     if (without12 && without13) {
-      throw min.refuse("must not be greater than tls-max-version (" + max.value() + ")");
+      throw min.invalid("must not be greater than tls-max-version (" + max.value() + ")");
     }
     Setting suites = settings.get("cipher-suites");
     if (without12 && !suites.list().isEmpty()) {
-      throw suites.refuse("cannot be set when TLS1.3 is the only version: its suites are fixed");
+      throw suites.invalid("cannot be set when TLS1.3 is the only version: its suites are fixed");
     }
     List<String> versions =
         Protocols.VERSIONS.stream()
@@ -184,40 +184,40 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     String provider = settings.get(TlsProvider.FLAG).oneOf(List.of("auto", "jdk", "boringssl"));
     return new Protocols(
         versions,
-        Protocols.join(Protocols.SUITES_OF_TLS13, suites(suites)),
+        Protocols.join(Protocols.TLS13_SUITES, suites(suites)),
         TlsProvider.valueOf(provider.toUpperCase(Locale.ROOT)));
   }
 
   /** Returns "1.2", "1.3", or an empty string if the setting has no value. */
   private static String version(Setting setting) {
     if (!setting.text().matches("(?i)(TLSv?1\\.[23])?")) {
-      throw setting.refuse("must be one of TLS1.2, TLS1.3");
+      throw setting.invalid("must be one of TLS1.2, TLS1.3");
     }
     return setting.text().replaceAll("[^0-9.]", "");
   }
 
   private static List<String> suites(Setting setting) {
     if (setting.list().isEmpty()) {
-      return Protocols.SUITES_OF_TLS12;
+      return Protocols.TLS12_SUITES;
     }
     List<String> strong = new ArrayList<>();
     List<String> older = new ArrayList<>();
     for (String part : setting.list()) {
       String name = part.toUpperCase(Locale.ROOT);
-      String suite = SHORT_SUITES.getOrDefault(name, name);
-      if (Protocols.SUITES_OF_TLS12.contains(suite)) {
+      String suite = SUITE_ALIASES.getOrDefault(name, name);
+      if (Protocols.TLS12_SUITES.contains(suite)) {
         strong.add(suite);
-      } else if (OLDER_SUITES.contains(suite)) {
+      } else if (WEAK_SUITES.contains(suite)) {
         setting.warn(
             suite + " is weak; it is used only as a last resort, and only if the JVM allows it");
         older.add(suite);
       } else if (BROKEN_SUITES.contains(suite)) {
         setting.warn(suite + " is insecure and is ignored");
-      } else if (!Protocols.SUITES_OF_TLS13.contains(suite)) {
-        throw setting.refuse(
+      } else if (!Protocols.TLS13_SUITES.contains(suite)) {
+        throw setting.invalid(
             ConfigException.quote(part)
                 + " is unknown; strong suites are "
-                + String.join(", ", Protocols.SUITES_OF_TLS12));
+                + String.join(", ", Protocols.TLS12_SUITES));
       }
     }
     return Protocols.join(strong, older);
@@ -238,7 +238,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       return new TlsConfig(
           listener,
           selfSigned ? new SelfSigned(fixtures, hosts, years()) : null,
-          connection(listener != null || selfSigned),
+          outgoingKeyFiles(listener != null || selfSigned),
           trust(listener != null, selfSigned),
           protocols);
     }
@@ -251,12 +251,12 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
      * Returns the key pair for outgoing connections. The client side makes none, but its files are
      * still validated, as in etcd.
      */
-    private @Nullable KeyFiles connection(boolean hasCertificate) {
+    private @Nullable KeyFiles outgoingKeyFiles(boolean hasCertificate) {
       Setting certificate = settings.get(prefix + "client-cert-file");
       Setting key = settings.get(prefix + "client-key-file");
       if (!hasCertificate && certificate.value().isEmpty() != key.value().isEmpty()) {
-        ignore(certificate, "it requires " + key.flag().name());
-        ignore(key, "it requires " + certificate.flag().name());
+        warnIgnored(certificate, "it requires " + key.flag().name());
+        warnIgnored(key, "it requires " + certificate.flag().name());
         return null;
       }
       return pair(certificate.flag().name(), key.flag().name());
@@ -274,7 +274,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       }
       if (authorities == null) {
         for (Setting idle : List.of(clientAuth, names, hosts, revoked)) {
-          ignore(idle, "without " + caFile.flag().name() + ", certificates are not required");
+          warnIgnored(idle, "without " + caFile.flag().name() + ", certificates are not required");
         }
         return TlsConfig.NONE.trust();
       }
@@ -285,7 +285,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
                 + "auto-tls");
       }
       if (hasKeyFiles && !names.list().isEmpty() && !hosts.list().isEmpty()) {
-        throw names.refuse("cannot be combined with " + hosts.flag().name());
+        throw names.invalid("cannot be combined with " + hosts.flag().name());
       }
       return new Trust(
           authorities,
@@ -305,7 +305,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
               .map(Path::of)
               .filter(Files::isRegularFile)
               .findFirst()
-              .orElseThrow(() -> clientAuth.refuse("requires " + flag));
+              .orElseThrow(() -> clientAuth.invalid("requires " + flag));
       clientAuth.warn(
           "without " + flag + ", certificates signed by any CA in " + bundle + " are accepted");
       return new PemFile(flag, bundle);
@@ -320,10 +320,10 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
         return null;
       }
       if (certificateFile == null) {
-        throw certificate.refuse("must be set together with " + keyFlag);
+        throw certificate.invalid("must be set together with " + keyFlag);
       }
       if (keyFile == null) {
-        throw key.refuse("must be set together with " + certificateFlag);
+        throw key.invalid("must be set together with " + certificateFlag);
       }
       return new KeyFiles(certificateFile, keyFile);
     }
@@ -332,7 +332,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       if (!tls.hasCertificate() && urls.stream().anyMatch(MemberUrl::isSecure)) {
         throw settings
             .get(flag)
-            .refuse(
+            .invalid(
                 "https requires %scert-file and %skey-file, or %sauto-tls"
                     .formatted(prefix, prefix, prefix));
       }

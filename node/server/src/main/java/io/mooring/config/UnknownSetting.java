@@ -7,17 +7,17 @@ import org.jspecify.annotations.Nullable;
  * would, but uses a default instead of the value that the operator wrote.
  *
  * @param warning says where the name appears and which setting was probably intended
- * @param meant the closest known name, which contains no user input; null if none is similar
+ * @param suggestion the closest known name, which contains no user input; null if none is similar
  */
-public record UnknownSetting(String warning, @Nullable String meant) {
+public record UnknownSetting(String warning, @Nullable String suggestion) {
 
   /**
    * Creates an instance with the standard warning.
    *
    * @param subject the beginning of the warning, such as {@code unknown key}
    */
-  static UnknownSetting of(String subject, String written, @Nullable String meant) {
-    String hint = meant == null ? "" : Nearest.suggest(meant);
+  static UnknownSetting of(String subject, String written, @Nullable String suggestion) {
+    String hint = suggestion == null ? "" : Suggestions.suggest(suggestion);
     return new UnknownSetting(
         subject
             + " "
@@ -25,6 +25,6 @@ public record UnknownSetting(String warning, @Nullable String meant) {
             + PastedText.hint(written)
             + " is ignored"
             + hint,
-        meant);
+        suggestion);
   }
 }

@@ -76,7 +76,7 @@ final class UrlSettings {
       if (MemberUrl.socketPath(url) == null
           && !MemberUrl.host(url).equals("localhost")
           && !MemberUrl.hasIpAddress(url)) {
-        throw setting.refuse("host must be an IP address or localhost");
+        throw setting.invalid("host must be an IP address or localhost");
       }
     }
     return urls;
@@ -99,11 +99,11 @@ final class UrlSettings {
     try {
       url = new URI(origin(setting, text));
     } catch (URISyntaxException e) {
-      throw setting.refuse("must be a list of URLs like http://127.0.0.1:2379");
+      throw setting.invalid("must be a list of URLs like http://127.0.0.1:2379");
     }
-    String fault = MemberUrl.fault(url);
+    String fault = MemberUrl.validationError(url);
     if (fault != null) {
-      throw setting.refuse(fault);
+      throw setting.invalid(fault);
     }
     return url;
   }

@@ -42,15 +42,15 @@ final class YamlDocument {
   /**
    * Returns the first document in the text, or null if there is none.
    *
-   * @param onFurther runs if a later document is not empty
+   * @param onExtraDocument runs if a later document is not empty
    * @throws YAMLException if the first document is malformed
    */
-  static @Nullable Node parse(String text, Runnable onFurther) {
+  static @Nullable Node parse(String text, Runnable onExtraDocument) {
     Iterator<Node> documents =
         new Yaml(new LoaderOptions()).composeAll(new StringReader(withoutTabs(text))).iterator();
     Node first = documents.hasNext() ? documents.next() : null;
     if (hasContent(documents)) {
-      onFurther.run();
+      onExtraDocument.run();
     }
     return first;
   }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServiceStats {
 
-  private final SlowRequests slow;
+  private final SlowRequestLog slow;
 
   /** The number of valid range requests. */
   public final LongAdder ranges = new LongAdder();
@@ -57,8 +57,8 @@ public final class ServiceStats {
   private final Map<String, LongAdder> promotionFailures = new ConcurrentHashMap<>();
   private final Map<Command.BodyCase, DurationsByResult> writes =
       new EnumMap<>(Command.BodyCase.class);
-  private final Map<Probes.Check, ProbeResults> live = results(Probes.LIVE);
-  private final Map<Probes.Check, ProbeResults> ready = results(Probes.READY);
+  private final Map<HealthProbes.Check, ProbeResults> live = results(HealthProbes.LIVE);
+  private final Map<HealthProbes.Check, ProbeResults> ready = results(HealthProbes.READY);
 
   /** Counts a health check's passes and failures, and keeps its last result. */
   public static final class ProbeResults {
@@ -79,24 +79,25 @@ public final class ServiceStats {
 
   /** Creates an instance whose slow request log uses etcd's default thresholds. */
   public ServiceStats() {
-    this(new SlowRequests(300_000_000, 100_000_000));
+    this(new SlowRequestLog(300_000_000, 100_000_000));
   }
 
-  public ServiceStats(SlowRequests slow) {
+  public ServiceStats(SlowRequestLog slow) {
     this.slow = slow;
     for (Command.BodyCase kind : Command.BodyCase.values()) {
       writes.put(kind, DurationsByResult.ofRequests());
     }
   }
 
-  private static Map<Probes.Check, ProbeResults> results(Iterable<Probes.Check> checks) {
-    Map<Probes.Check, ProbeResults> results = new EnumMap<>(Probes.Check.class);
+  private static Map<HealthProbes.Check, ProbeResults> results(
+      Iterable<HealthProbes.Check> checks) {
+    Map<HealthProbes.Check, ProbeResults> results = new EnumMap<>(HealthProbes.Check.class);
     checks.forEach(check -> results.put(check, new ProbeResults()));
     return results;
   }
 
   /** Returns the slow request log. */
-  public SlowRequests slow() {
+  public SlowRequestLog slow() {
     return slow;
   }
 
@@ -105,7 +106,7 @@ public final class ServiceStats {
     return Check.present(writes.get(kind), "every kind of command is timed");
   }
 
-  void probed(boolean readiness, Probes.Check check, boolean pass) {
+  void recordProbe(boolean readiness, HealthProbes.Check check, boolean pass) {
     Check.present((readiness ? ready : live).get(check), "a check of this probe").add(pass);
   }
 
@@ -115,13 +116,13 @@ public final class ServiceStats {
   }
 
   /** Counts an attempt to promote a learner. {@code failure} is null if it succeeded. */
-  public void promoted(@Nullable Throwable failure) {
+  public void recordPromotion(@Nullable Throwable failure) {
     if (failure == null) {
       promotions.increment();
-    } else if (failure instanceof EtcdException refusal) {
+    } else if (failure instanceof EtcdException rejection) {
       // The texts are EtcdError constants, so the map stays small.
       promotionFailures
-          .computeIfAbsent(refusal.error().text(), text -> new LongAdder())
+          .computeIfAbsent(rejection.error().text(), text -> new LongAdder())
           .increment();
     }
   }
@@ -140,7 +141,8 @@ public final class ServiceStats {
    * Passes each check's results to the visitor, for {@code /readyz} if {@code readiness} is true
    * and otherwise for {@code /livez}.
    */
-  public void forEachCheck(boolean readiness, BiConsumer<Probes.Check, ProbeResults> visitor) {
+  public void forEachCheck(
+      boolean readiness, BiConsumer<HealthProbes.Check, ProbeResults> visitor) {
     (readiness ? ready : live).forEach(visitor);
   }
 }

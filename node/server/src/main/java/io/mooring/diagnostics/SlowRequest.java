@@ -40,7 +40,7 @@ public record SlowRequest(
     /** Returns the cause of a slow write. */
     public static Cause ofWrite(long tookNs, WriteTimes times) {
       long waitedNs = times.waitedNs() < 0 ? tookNs : times.waitedNs();
-      long agreedNs = times.agreedNs() < 0 ? tookNs - waitedNs : times.agreedNs();
+      long agreedNs = times.consensusNs() < 0 ? tookNs - waitedNs : times.consensusNs();
       long appliedNs = tookNs - waitedNs - agreedNs;
       if (waitedNs >= agreedNs && waitedNs >= appliedNs) {
         return QUEUE;

@@ -21,7 +21,7 @@ import io.mooring.raft.Consensus;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
-import io.mooring.service.call.PasswordLogins;
+import io.mooring.service.call.CredentialCache;
 import io.mooring.service.call.StreamRetries;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
@@ -47,7 +47,7 @@ public final class AuthService {
   private final AccessControl access;
   private final Proposer proposer;
   private final PasswordHasher passwords;
-  private final PasswordLogins logins;
+  private final CredentialCache logins;
   private final Tokens tokens;
 
   /**
@@ -59,7 +59,7 @@ public final class AuthService {
       AccessControl access,
       Proposer proposer,
       PasswordHasher passwords,
-      PasswordLogins logins,
+      CredentialCache logins,
       Tokens tokens) {
     this.consensus = consensus;
     this.access = access;
@@ -151,7 +151,7 @@ public final class AuthService {
   /** Hashes a new password. Checks the caller's permission first, because hashing is expensive. */
   private Future<String> hash(CallContext context, String user, String password) {
     return access
-        .local(context, () -> Access.need(Access.Need.ROOT))
+        .local(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(allowed -> passwords.hash(context.loop(), context.deadlineNs(), user, password));
   }
 

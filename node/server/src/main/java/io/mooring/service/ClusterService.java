@@ -73,7 +73,7 @@ public final class ClusterService {
 
   /** Serves Cluster.MemberList. Members are sorted by unsigned ID. */
   public Future<ReplyBuffer> memberList(CallContext context, MemberListRequest request) {
-    Supplier<Access> any = () -> Access.need(Access.Need.USER);
+    Supplier<Access> any = () -> Access.need(Access.Privilege.USER);
     return (request.getLinearizable()
             ? access.linearizable(context, any)
             : access.local(context, any))
@@ -94,9 +94,9 @@ public final class ClusterService {
     return viewForRoot(context)
         .compose(
             view -> {
-              WireError refusal = reconfigCheck.add(view.members(), request.getIsLearner());
-              if (refusal != null) {
-                return Future.failedFuture(refusal.exception());
+              WireError rejection = reconfigCheck.checkAdd(view.members(), request.getIsLearner());
+              if (rejection != null) {
+                return Future.failedFuture(rejection.exception());
               }
               AddMember add =
                   AddMember.newBuilder()
@@ -165,14 +165,14 @@ public final class ClusterService {
     return viewForRoot(context)
         .compose(
             view -> {
-              WireError refusal = reconfigCheck.remove(view.members(), request.getID());
-              if (refusal == null && request.getID() == 0) {
+              WireError rejection = reconfigCheck.checkRemove(view.members(), request.getID());
+              if (rejection == null && request.getID() == 0) {
                 // Other unknown IDs are rejected when the command is applied, but consensus accepts
                 // only IDs that a member could have.
-                refusal = EtcdError.MEMBER_NOT_FOUND;
+                rejection = EtcdError.MEMBER_NOT_FOUND;
               }
-              if (refusal != null) {
-                return Future.failedFuture(refusal.exception());
+              if (rejection != null) {
+                return Future.failedFuture(rejection.exception());
               }
               RemoveMember remove = RemoveMember.newBuilder().setId(request.getID()).build();
               return propose(context, Command.newBuilder().setRemoveMember(remove));
@@ -201,7 +201,7 @@ public final class ClusterService {
                 leaderRouter.call(
                     context.loop(),
                     context.deadlineNs(),
-                    () -> promoteHere(context, request),
+                    () -> promoteLocally(context, request),
                     (leader, leaderId, timeoutNs) ->
                         context.isAbandoned() // while waiting for a leader
                             ? Future.failedFuture(EtcdError.REQUEST_CANCELED.exception())
@@ -210,21 +210,21 @@ public final class ClusterService {
   }
 
   /** Promotes a learner on the leader, for a local or forwarded request. */
-  public Future<MemberPromoteResponse> promoteHere(
+  public Future<MemberPromoteResponse> promoteLocally(
       CallContext context, MemberPromoteRequest request) {
     return viewForRoot(context)
         .compose(view -> promoteAsLeader(context, view, request.getID()))
-        .onComplete(done -> stats.promoted(done.succeeded() ? null : done.cause()));
+        .onComplete(done -> stats.recordPromotion(done.succeeded() ? null : done.cause()));
   }
 
   private Future<MemberPromoteResponse> promoteAsLeader(
       CallContext context, View view, long learnerId) {
-    WireError refusal =
+    WireError rejection =
         leaderRouter.isLeader()
-            ? reconfigCheck.promote(view.members(), learnerId)
+            ? reconfigCheck.checkPromote(view.members(), learnerId)
             : EtcdError.NOT_LEADER;
-    if (refusal != null) {
-      return Future.failedFuture(refusal.exception());
+    if (rejection != null) {
+      return Future.failedFuture(rejection.exception());
     }
     PromoteMember promote = PromoteMember.newBuilder().setId(learnerId).build();
     return proposer
@@ -233,7 +233,7 @@ public final class ClusterService {
   }
 
   private Future<View> viewForRoot(CallContext context) {
-    return access.local(context, () -> Access.need(Access.Need.ROOT));
+    return access.local(context, () -> Access.need(Access.Privilege.ROOT));
   }
 
   private Future<ReplyBuffer> propose(CallContext context, Command.Builder command) {

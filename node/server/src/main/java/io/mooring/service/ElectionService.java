@@ -97,7 +97,7 @@ public final class ElectionService {
     }
     LeaderKey leader = request.getLeader();
     return client
-        .lease(context, leader.getLease())
+        .leaseOrGrant(context, leader.getLease())
         .compose(
             leaseId -> {
               PutRequest.Builder put =
@@ -106,7 +106,7 @@ public final class ElectionService {
                       .setValue(request.getValue())
                       .setLease(leaseId);
               return client.txn(
-                  context, ifLeads(leader, RequestOp.newBuilder().setRequestPut(put)));
+                  context, ifStillLeader(leader, RequestOp.newBuilder().setRequestPut(put)));
             })
         .compose(
             response ->
@@ -127,7 +127,7 @@ public final class ElectionService {
     LeaderKey leader = request.getLeader();
     DeleteRangeRequest.Builder delete = DeleteRangeRequest.newBuilder().setKey(leader.getKey());
     return client
-        .txn(context, ifLeads(leader, RequestOp.newBuilder().setRequestDeleteRange(delete)))
+        .txn(context, ifStillLeader(leader, RequestOp.newBuilder().setRequestDeleteRange(delete)))
         .map(
             response ->
                 proposer.reply(
@@ -135,7 +135,7 @@ public final class ElectionService {
         .recover(cause -> Future.failedFuture(LocalClient.withoutCode(cause)));
   }
 
-  private static TxnRequest ifLeads(LeaderKey leader, RequestOp.Builder operation) {
+  private static TxnRequest ifStillLeader(LeaderKey leader, RequestOp.Builder operation) {
     return TxnRequest.newBuilder()
         .addCompare(
             Compare.newBuilder()
@@ -174,7 +174,7 @@ public final class ElectionService {
       return;
     }
     client
-        .open(context, KeyQueue.below(request.getName()))
+        .open(context, KeyQueue.keysUnder(request.getName()))
         .onSuccess(session -> new Observer(context, session, request.getName(), replies).begin())
         .onFailure(cause -> endObserving(replies, cause));
   }
@@ -241,7 +241,7 @@ public final class ElectionService {
             .onSuccess(this::follow)
             .onFailure(
                 cause -> {
-                  if (LocalClient.isTemporary(cause)) {
+                  if (LocalClient.isTransient(cause)) {
                     call.loop().timer(KeyQueue.RETRY_NS, this::findLeader);
                   } else {
                     endObserving(replies, cause);
@@ -256,7 +256,7 @@ public final class ElectionService {
       if (!vacant) {
         send(found.getKvs(0), revision);
       }
-      watch(vacant ? KeyQueue.below(name) : keyOf(found.getKvs(0)), revision + 1);
+      watch(vacant ? KeyQueue.keysUnder(name) : keyOf(found.getKvs(0)), revision + 1);
     }
 
     private void watch(KeyRange keys, long fromRevision) {
@@ -304,9 +304,9 @@ public final class ElectionService {
     }
 
     @Override
-    public void onEnd(String refusal) {
+    public void onEnd(String rejection) {
       watch = null;
-      if (refusal.isEmpty()) {
+      if (rejection.isEmpty()) {
         call.loop().execute(this::findLeader);
       } else {
         replies.end();

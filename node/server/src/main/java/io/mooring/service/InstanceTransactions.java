@@ -1,7 +1,7 @@
 package io.mooring.service;
 
 import com.google.protobuf.ByteString;
-import io.mooring.admission.Reserve.Claim;
+import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;

@@ -1,7 +1,7 @@
 package io.mooring.service;
 
 import io.mooring.admission.Admission;
-import io.mooring.admission.Reserve.Claim;
+import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
@@ -13,8 +13,8 @@ import io.mooring.diagnostics.ServiceStats;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.mvcc.RangeQuery;
+import io.mooring.machine.mvcc.RequestValidation;
 import io.mooring.machine.mvcc.TxnShape;
-import io.mooring.machine.mvcc.Validation;
 import io.mooring.read.RangeReader;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.read.StreamedRange;
@@ -59,22 +59,22 @@ public final class KvService {
 
   /** Serves KV.Put. */
   public Future<ReplyBuffer> put(CallContext context, PutRequest request) {
-    WireError refusal =
+    WireError rejection =
         admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.reserveClaim());
-    if (refusal == null) {
-      refusal = Validation.put(request);
+    if (rejection == null) {
+      rejection = RequestValidation.put(request);
     }
-    return refusal == null
+    return rejection == null
         ? proposer.propose(context, Command.newBuilder().setPut(request))
-        : Future.failedFuture(refusal.exception());
+        : Future.failedFuture(rejection.exception());
   }
 
   /** Serves KV.DeleteRange. */
   public Future<ReplyBuffer> deleteRange(CallContext context, DeleteRangeRequest request) {
-    WireError refusal = Validation.deleteRange(request);
-    return refusal == null
+    WireError rejection = RequestValidation.deleteRange(request);
+    return rejection == null
         ? write(context, Command.newBuilder().setDeleteRange(request))
-        : Future.failedFuture(refusal.exception());
+        : Future.failedFuture(rejection.exception());
   }
 
   /** Serves KV.Compact. */
@@ -85,7 +85,8 @@ public final class KvService {
   /** Serves KV.Txn. A read-only transaction is served like a range, without a proposal. */
   public Future<ReplyBuffer> txn(CallContext call, TxnRequest request) {
     Claim ofMove = InstanceTransactions.claimOf(request);
-    return txn(ofMove == Claim.NONE ? call : call.onReserve(ofMove), request, limits.maxTxnOps());
+    return txn(
+        ofMove == Claim.NONE ? call : call.withReserveClaim(ofMove), request, limits.maxTxnOps());
   }
 
   /**
@@ -93,18 +94,18 @@ public final class KvService {
    * {@code max-txn-ops} does not apply, because the originating request has its own limit and may
    * need several operations per key.
    */
-  Future<ReplyBuffer> ownTxn(CallContext context, TxnRequest request) {
+  Future<ReplyBuffer> internalTxn(CallContext context, TxnRequest request) {
     return txn(context, request, Integer.MAX_VALUE);
   }
 
   private Future<ReplyBuffer> txn(CallContext context, TxnRequest request, int maxOps) {
-    WireError refusal =
+    WireError rejection =
         admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.reserveClaim());
-    if (refusal == null) {
-      refusal = Validation.txn(request, maxOps);
+    if (rejection == null) {
+      rejection = RequestValidation.txn(request, maxOps);
     }
-    if (refusal != null) {
-      return Future.failedFuture(refusal.exception());
+    if (rejection != null) {
+      return Future.failedFuture(rejection.exception());
     }
     stats.txns.increment();
     return TxnShape.readOnly(request)
@@ -157,9 +158,9 @@ public final class KvService {
 
   /** Serves KV.Range. */
   public Future<ReplyBuffer> range(CallContext context, RangeRequest request) {
-    WireError refusal = Validation.range(request);
-    if (refusal != null) {
-      return Future.failedFuture(refusal.exception());
+    WireError rejection = RequestValidation.range(request);
+    if (rejection != null) {
+      return Future.failedFuture(rejection.exception());
     }
     stats.ranges.increment();
     long beganNs = context.loop().nowNs();
@@ -193,9 +194,9 @@ public final class KvService {
 
   /** Serves KV.RangeStream. */
   public void rangeStream(CallContext context, RangeRequest request, ReplyStream replies) {
-    WireError refusal = Validation.range(request);
-    if (refusal != null) {
-      replies.fail(refusal);
+    WireError rejection = RequestValidation.range(request);
+    if (rejection != null) {
+      replies.fail(rejection);
       return;
     }
     stats.ranges.increment();

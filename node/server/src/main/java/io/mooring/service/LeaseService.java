@@ -26,7 +26,7 @@ import io.mooring.service.call.CallContext;
 import io.mooring.service.call.LeaderWatchdog;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
-import io.mooring.service.leader.LeaseClient;
+import io.mooring.service.leader.RenewalForwarder;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -35,7 +35,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * etcd's Lease service. Grants and revocations are replicated like any other write. Renewals and
- * TTL queries go to the leader ({@link LeaseClient}), because only the leader tracks lease
+ * TTL queries go to the leader ({@link RenewalForwarder}), because only the leader tracks lease
  * deadlines.
  *
  * <p>Each client event loop has its own instance, confined to that loop.
@@ -52,9 +52,9 @@ public final class LeaseService {
   private final AccessControl access;
   private final Proposer proposer;
   private final Admission admission;
-  private final LeaseClient client;
+  private final RenewalForwarder client;
   private final LeaseReader reader;
-  private final Grants grants;
+  private final GrantPolicy grants;
 
   /**
    * The server's policy for new leases.
@@ -63,16 +63,16 @@ public final class LeaseService {
    * @param ids generates IDs for grants that do not specify one; each event loop has a different
    *     sequence
    */
-  public record Grants(long minTtlSeconds, Random ids) {}
+  public record GrantPolicy(long minTtlSeconds, Random ids) {}
 
   public LeaseService(
       Consensus consensus,
       AccessControl access,
       Proposer proposer,
       Admission admission,
-      LeaseClient client,
+      RenewalForwarder client,
       LeaseReader reader,
-      Grants grants) {
+      GrantPolicy grants) {
     this.consensus = consensus;
     this.access = access;
     this.proposer = proposer;
@@ -93,9 +93,9 @@ public final class LeaseService {
 
   /** Serves Lease.LeaseGrant. */
   public Future<ReplyBuffer> grant(CallContext context, LeaseGrantRequest request) {
-    WireError refusal = admission.checkSpace(context.loop(), LEASE_BYTES, context.reserveClaim());
-    if (refusal != null) {
-      return Future.failedFuture(refusal.exception());
+    WireError rejection = admission.checkSpace(context.loop(), LEASE_BYTES, context.reserveClaim());
+    if (rejection != null) {
+      return Future.failedFuture(rejection.exception());
     }
     LeaseGrantRequest.Builder grant =
         request.toBuilder().setTTL(Math.max(request.getTTL(), grants.minTtlSeconds()));
@@ -147,7 +147,7 @@ public final class LeaseService {
   /** Serves Lease.LeaseTimeToLive. */
   public Future<ReplyBuffer> timeToLive(CallContext context, LeaseTimeToLiveRequest request) {
     return access
-        .local(context, () -> Access.need(Access.Need.USER))
+        .local(context, () -> Access.need(Access.Privilege.USER))
         .compose(view -> client.remainingNs(context.deadlineNs(), request.getID()))
         .compose(
             remainingNs ->
@@ -199,11 +199,11 @@ public final class LeaseService {
         proposer.beginReply(context, LeaseLeasesResponse.getDefaultInstance(), view.revision());
     if (!LeaseReader.reserveIds(view, reply)) {
       reply.close();
-      return Future.failedFuture(ReplyBuffer.REFUSAL.exception());
+      return Future.failedFuture(ReplyBuffer.REJECTION.exception());
     }
     return access
         .authorize(context, view, () -> Access.readingKeysOf(view.leases().ids()))
-        .compose(allowed -> client.remainingHere())
+        .compose(allowed -> client.localRemaining())
         .compose(remaining -> reader.appendIds(view, remaining, reply))
         .onFailure(cause -> reply.close());
   }
@@ -234,13 +234,13 @@ public final class LeaseService {
       Renewal renewal = new Renewal(request.getID(), consensus.view().revision());
       waiting.add(renewal);
       access
-          .renewing(context, request.getID())
+          .authorizeRenewal(context, request.getID())
           .compose(view -> client.renew(request.getID()))
           .onSuccess(
               ttlSeconds -> {
                 renewal.ttlSeconds = ttlSeconds;
-                renewal.answered = true;
-                sendAnswered();
+                renewal.completed = true;
+                sendCompleted();
               })
           .onFailure(replies::fail);
       pauseOrResume();
@@ -249,11 +249,11 @@ public final class LeaseService {
     @Override
     public void onHalfClose() {
       halfClosed = true;
-      sendAnswered();
+      sendCompleted();
     }
 
-    private void sendAnswered() {
-      while (!waiting.isEmpty() && waiting.peek().answered) {
+    private void sendCompleted() {
+      while (!waiting.isEmpty() && waiting.peek().completed) {
         Renewal first = waiting.remove();
         LeaseKeepAliveResponse response =
             LeaseKeepAliveResponse.newBuilder().setID(first.id).setTTL(first.ttlSeconds).build();
@@ -284,7 +284,7 @@ public final class LeaseService {
   private static final class Renewal {
     private final long id;
     private final long revision;
-    private boolean answered;
+    private boolean completed;
     private long ttlSeconds;
 
     Renewal(long id, long revision) {

@@ -21,10 +21,10 @@ import io.mooring.api.etcdserverpb.SnapshotRequest;
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.internalpb.Command;
+import io.mooring.audit.AuditChanges;
 import io.mooring.audit.Auditor;
-import io.mooring.audit.Changes;
 import io.mooring.backup.KvHash;
-import io.mooring.backup.OutgoingDatabase;
+import io.mooring.backup.OutgoingBackup;
 import io.mooring.backup.StoreScans;
 import io.mooring.base.MemberInfo;
 import io.mooring.machine.View;
@@ -34,7 +34,7 @@ import io.mooring.raft.Consensus;
 import io.mooring.raft.Leadership;
 import io.mooring.raft.RaftStatus;
 import io.mooring.read.ReplyBuffer;
-import io.mooring.read.StoreFigures;
+import io.mooring.read.StoreStats;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.ReplyStream;
@@ -71,7 +71,7 @@ public final class MaintenanceService {
   private final Leadership leadership;
   private final StoreScans scans;
   private final LongSupplier unixSeconds;
-  private final BooleanSupplier disputed;
+  private final BooleanSupplier diverged;
   private final @Nullable Auditor auditor;
 
   /** Actions that interrupt the backups, hashes and defragmentations in progress. */
@@ -89,7 +89,7 @@ public final class MaintenanceService {
       Leadership leadership,
       StoreScans scans,
       LongSupplier unixSeconds,
-      BooleanSupplier disputed,
+      BooleanSupplier diverged,
       @Nullable Auditor auditor) {
     this.consensus = consensus;
     this.access = access;
@@ -99,18 +99,18 @@ public final class MaintenanceService {
     this.leadership = leadership;
     this.scans = scans;
     this.unixSeconds = unixSeconds;
-    this.disputed = disputed;
+    this.diverged = diverged;
     this.auditor = auditor;
   }
 
   /** Serves Maintenance.Status from this member's own state. */
   public Future<ReplyBuffer> status(CallContext context, StatusRequest request) {
-    return access.local(context, () -> Access.need(Access.Need.USER)).map(this::status);
+    return access.local(context, () -> Access.need(Access.Privilege.USER)).map(this::status);
   }
 
   private ReplyBuffer status(View view) {
     RaftStatus raft = consensus.status();
-    StoreFigures store = StoreFigures.of(view);
+    StoreStats store = StoreStats.of(view);
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
             .setVersion(member.etcdVersion())
@@ -130,7 +130,7 @@ public final class MaintenanceService {
     for (AlarmMember alarm : view.alarms().list(AlarmType.NONE)) {
       response.addErrors(goText(alarm));
     }
-    if (disputed.getAsBoolean()) {
+    if (diverged.getAsBoolean()) {
       response.addErrors(
           "this member has an unresolved state hash mismatch; see docs/reference/damage.md");
     }
@@ -148,7 +148,7 @@ public final class MaintenanceService {
    */
   public Future<ReplyBuffer> defragment(CallContext context, DefragmentRequest request) {
     return access
-        .local(context, () -> Access.need(Access.Need.ROOT))
+        .local(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(view -> untilStopped(() -> scans.defragment(context.loop(), view)))
         .map(done -> ReplyBuffer.of(DefragmentResponse.getDefaultInstance()));
   }
@@ -161,10 +161,10 @@ public final class MaintenanceService {
   public Future<ReplyBuffer> hashKv(
       CallContext context, HashKVRequest request, BooleanSupplier ended) {
     return access
-        .local(context, () -> Access.need(Access.Need.ROOT))
+        .local(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(
             view ->
-                untilStopped(() -> scans.hash(context.loop(), view, request.getRevision(), ended))
+                untilStopped(() -> scans.hashKv(context.loop(), view, request.getRevision(), ended))
                     .map(hash -> proposer.reply(response(hash), view.revision())));
   }
 
@@ -174,7 +174,7 @@ public final class MaintenanceService {
    */
   public Future<ReplyBuffer> hash(CallContext context, HashRequest request, BooleanSupplier ended) {
     return access
-        .local(context, () -> Access.need(Access.Need.ROOT))
+        .local(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(
             view ->
                 untilStopped(
@@ -220,7 +220,7 @@ public final class MaintenanceService {
    */
   public void snapshot(CallContext context, SnapshotRequest request, ReplyStream replies) {
     long beganUnixSeconds = unixSeconds.getAsLong();
-    permitBackup(context)
+    authorizeBackup(context)
         .compose(permitted -> untilStopped(() -> catchUp(context)))
         .onFailure(replies::fail)
         .onSuccess(
@@ -239,9 +239,12 @@ public final class MaintenanceService {
    * Checks permission for a backup. The download is audited when it starts, because even a partial
    * download reveals data.
    */
-  private Future<View> permitBackup(CallContext context) {
-    Supplier<Future<View>> check = () -> access.local(context, () -> Access.need(Access.Need.ROOT));
-    return auditor == null ? check.get() : auditor.administer(context, Changes.ofBackup(), check);
+  private Future<View> authorizeBackup(CallContext context) {
+    Supplier<Future<View>> check =
+        () -> access.local(context, () -> Access.need(Access.Privilege.ROOT));
+    return auditor == null
+        ? check.get()
+        : auditor.administer(context, AuditChanges.ofBackup(), check);
   }
 
   /**
@@ -275,7 +278,7 @@ public final class MaintenanceService {
     longCalls.add(interrupt);
     replies.onClose(() -> longCalls.remove(interrupt));
     scans
-        .database(context.loop(), consensus.view(), member.clusterVersion(), replies::isClosed)
+        .startBackup(context.loop(), consensus.view(), member.clusterVersion(), replies::isClosed)
         .onFailure(replies::fail)
         .onSuccess(
             database -> {
@@ -284,13 +287,13 @@ public final class MaintenanceService {
                     longCalls.remove(interrupt);
                     database.close();
                   });
-              database.onTooSlow(() -> replies.fail(OutgoingDatabase.TOO_SLOW));
+              database.onTooSlow(() -> replies.fail(OutgoingBackup.TOO_SLOW));
               sendNext(database, replies, onSent);
             });
   }
 
   /** Reads and sends one batch at a time, and pauses while the client is not keeping up. */
-  private void sendNext(OutgoingDatabase database, ReplyStream replies, Runnable onSent) {
+  private void sendNext(OutgoingBackup database, ReplyStream replies, Runnable onSent) {
     if (replies.isClosed()) {
       return;
     }
@@ -325,10 +328,10 @@ public final class MaintenanceService {
    */
   public Future<ReplyBuffer> downgrade(CallContext context, DowngradeRequest request) {
     return access
-        .local(context, () -> Access.need(Access.Need.ROOT))
+        .local(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(
             view -> {
-              WireError refusal =
+              WireError rejection =
                   switch (request.getAction()) {
                     case CANCEL -> null;
                     case VALIDATE, ENABLE ->
@@ -337,8 +340,8 @@ public final class MaintenanceService {
                             : EtcdError.BAD_DOWNGRADE_FORMAT;
                     case UNRECOGNIZED -> EtcdError.UNKNOWN_METHOD;
                   };
-              if (refusal != null) {
-                return Future.failedFuture(refusal.exception());
+              if (rejection != null) {
+                return Future.failedFuture(rejection.exception());
               }
               String minor = member.clusterVersion().replaceFirst("\\.\\d+$", "");
               return Future.succeededFuture(
@@ -353,7 +356,7 @@ public final class MaintenanceService {
    */
   public Future<ReplyBuffer> moveLeader(CallContext context, MoveLeaderRequest request) {
     return access
-        .local(context, () -> Access.need(Access.Need.ROOT))
+        .local(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(view -> moveLeader(context, view, request.getTargetID()));
   }
 

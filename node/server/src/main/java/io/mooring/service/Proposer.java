@@ -11,7 +11,7 @@ import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.base.MemoryAccount;
 import io.mooring.diagnostics.ServiceStats;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.auth.Caller;
 import io.mooring.machine.mvcc.TxnShape;
@@ -101,7 +101,7 @@ public final class Proposer {
     Future<Outcome> outcome = authenticateAndSubmit(context, command);
     return context.credentials().equals(Credentials.NONE)
         ? outcome
-        : outcome.recover(cause -> repeatIfUsersChanged(context, command, cause));
+        : outcome.recover(cause -> retryIfAuthChanged(context, command, cause));
   }
 
   /**
@@ -109,9 +109,9 @@ public final class Proposer {
    * changed between its authentication and its apply. This cannot help with a JWT, whose auth
    * revision is fixed in the token.
    */
-  private Future<Outcome> repeatIfUsersChanged(
+  private Future<Outcome> retryIfAuthChanged(
       CallContext context, Command.Builder command, Throwable cause) {
-    WireError error = cause instanceof EtcdException refused ? refused.error() : null;
+    WireError error = cause instanceof EtcdException rejected ? rejected.error() : null;
     if (error != EtcdError.OLD_AUTH_REVISION && error != EtcdError.USER_EMPTY) {
       return Future.failedFuture(cause);
     }
@@ -130,7 +130,7 @@ public final class Proposer {
       return submit(context, command.build());
     }
     if (consensus.backlogged()) {
-      return refuseForBacklog(context);
+      return rejectForBacklog(context);
     }
     return access
         .authenticate(context)
@@ -149,12 +149,12 @@ public final class Proposer {
       // etcd reports a backlog before an oversized request. For commands that fit, consensus checks
       // the backlog.
       return consensus.backlogged()
-          ? refuseForBacklog(context)
+          ? rejectForBacklog(context)
           : Future.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
     }
     if (returnsManyValues(built) && isReplyMemoryScarce(context.holder())) {
-      context.holder().refused(BackPressure.Reason.REPLIES);
-      return Future.failedFuture(ReplyBuffer.REFUSAL.exception());
+      context.holder().recordRejection(BackPressure.Reason.REPLIES);
+      return Future.failedFuture(ReplyBuffer.REJECTION.exception());
     }
     if (context.isAbandoned()) { // The call ended while its token was being verified.
       return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
@@ -194,7 +194,7 @@ public final class Proposer {
 
     @Override
     public Future<Outcome> apply(AsyncResult<Outcome> result) {
-      boolean success = result.succeeded() && result.result().refusal() == null;
+      boolean success = result.succeeded() && result.result().rejection() == null;
       long tookNs = call.loop().nowNs() - beganNs;
       stats.writes(command.getBodyCase()).record(success, tookNs);
       stats.slow().write(call.holder(), command, tookNs, this, result);
@@ -202,12 +202,12 @@ public final class Proposer {
     }
   }
 
-  private static Future<Outcome> refuseForBacklog(CallContext context) {
-    context.holder().refused(BackPressure.Reason.APPLY_LAG);
+  private static Future<Outcome> rejectForBacklog(CallContext context) {
+    context.holder().recordRejection(BackPressure.Reason.APPLY_LAG);
     return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
   }
 
-  private boolean isReplyMemoryScarce(Holder client) {
+  private boolean isReplyMemoryScarce(ClientIdentity client) {
     return budget.exceeds(SCARCE_FRACTION)
         && (client.holdsAny(budget) || budget.exceeds(FULL_FRACTION));
   }
@@ -217,8 +217,8 @@ public final class Proposer {
    */
   private static boolean returnsManyValues(Command command) {
     return command.hasDeleteRange()
-        ? TxnShape.showsManyValues(command.getDeleteRange())
-        : TxnShape.showsManyValues(command.getTxn());
+        ? TxnShape.mayReturnManyValues(command.getDeleteRange())
+        : TxnShape.mayReturnManyValues(command.getTxn());
   }
 
   private Future<Outcome> outcomeOf(CallContext call, AsyncResult<Outcome> result) {
@@ -228,34 +228,34 @@ public final class Proposer {
       stats.proposalsFailed.increment();
       // Record the rejection here, because callers may retry or translate the error. It is passed
       // on without its specific reason.
-      boolean refused = call.holder().recordIfRefused(result.cause());
+      boolean rejected = call.holder().recordIfRejected(result.cause());
       return Future.failedFuture(
-          refused ? EtcdError.TOO_MANY_REQUESTS.exception() : result.cause());
+          rejected ? EtcdError.TOO_MANY_REQUESTS.exception() : result.cause());
     }
-    WireError refusal = outcome.refusal();
-    return refusal == null
+    WireError rejection = outcome.rejection();
+    return rejection == null
         ? Future.succeededFuture(outcome)
-        : Future.failedFuture(refusal.exception());
+        : Future.failedFuture(rejection.exception());
   }
 
   /**
    * Encodes the response to an applied command.
    *
-   * @throws io.mooring.api.error.EtcdException with {@link ReplyBuffer#WRITTEN} if the response
-   *     does not fit in the response memory; the command remains applied
+   * @throws io.mooring.api.error.EtcdException with {@link ReplyBuffer#WRITE_APPLIED} if the
+   *     response does not fit in the response memory; the command remains applied
    */
   public ReplyBuffer reply(Outcome outcome) {
     MessageLite response = Check.present(outcome.response(), "outcome with neither form");
-    ReplyBuffer reply = ReplyBuffer.toWrite(headers.encode(response, outcome.revision()), budget);
+    ReplyBuffer reply = ReplyBuffer.forWrite(headers.encode(response, outcome.revision()), budget);
     if (!reply.reserve()) {
-      throw ReplyBuffer.WRITTEN.exception();
+      throw ReplyBuffer.WRITE_APPLIED.exception();
     }
     return reply;
   }
 
   /** Encodes the first fields of a read's response, without reserving memory yet. */
   ReplyBuffer beginReply(CallContext context, MessageLite response, long revision) {
-    return ReplyBuffer.toRead(headers.encode(response, revision), budget, context.holder());
+    return ReplyBuffer.forRead(headers.encode(response, revision), budget, context.holder());
   }
 
   /**
@@ -264,7 +264,7 @@ public final class Proposer {
    * @param revision the header's revision; 0 omits it
    */
   public ReplyBuffer reply(MessageLite response, long revision) {
-    ReplyBuffer reply = ReplyBuffer.toWrite(headers.encode(response, revision), budget);
+    ReplyBuffer reply = ReplyBuffer.forWrite(headers.encode(response, revision), budget);
     reply.reserveAlways();
     return reply;
   }

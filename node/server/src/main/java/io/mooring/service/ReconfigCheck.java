@@ -62,36 +62,36 @@ public final class ReconfigCheck {
   }
 
   /** Returns why a member cannot be added now, or null if it can. */
-  @Nullable EtcdError add(MemberTable members, boolean learner) {
+  @Nullable EtcdError checkAdd(MemberTable members, boolean learner) {
     if (!rules.strict()) {
       return null;
     }
     int voters = members.voters().size();
-    int started = started(members, 0);
+    int started = countStarted(members, 0);
     // A single-member cluster may add a second member. Otherwise a cluster restored from a backup
     // could never grow.
     boolean growsFromOne = voters == 1 && started == 1;
     if (!learner && !growsFromOne && started < quorum(voters + 1)) {
       return EtcdError.NOT_ENOUGH_STARTED;
     }
-    return voters > 1 && connected(members) < quorum(voters + 1)
+    return voters > 1 && countConnected(members) < quorum(voters + 1)
         ? EtcdError.UNHEALTHY_CLUSTER
         : null;
   }
 
   /** Returns why the member cannot be removed now, or null if it can. */
-  @Nullable EtcdError remove(MemberTable members, long id) {
+  @Nullable EtcdError checkRemove(MemberTable members, long id) {
     Member target = members.get(id);
     if (!rules.strict() || (target != null && target.getIsLearner())) {
       return null;
     }
     int remainingVoters = members.voters().size() - (target == null ? 0 : 1);
-    if (started(members, id) < quorum(remainingVoters)) {
+    if (countStarted(members, id) < quorum(remainingVoters)) {
       return EtcdError.NOT_ENOUGH_STARTED;
     }
     // As in etcd, this quorum assumes one voter fewer even if the member does not exist.
     boolean up = id == memberId || links.connectedNs(id) >= 0;
-    boolean losesQuorum = connected(members) - 1 < quorum(members.voters().size() - 1);
+    boolean losesQuorum = countConnected(members) - 1 < quorum(members.voters().size() - 1);
     return up && losesQuorum ? EtcdError.UNHEALTHY_CLUSTER : null;
   }
 
@@ -99,7 +99,7 @@ public final class ReconfigCheck {
    * Returns why the leader cannot promote the learner now, or null if it can. The learner's log
    * must be nearly complete even if the strict check is disabled.
    */
-  @Nullable EtcdError promote(MemberTable members, long learnerId) {
+  @Nullable EtcdError checkPromote(MemberTable members, long learnerId) {
     long lastIndex = consensus.status().lastIndex();
     long matchIndex = learnerId == memberId ? lastIndex : links.matchIndex(learnerId);
     if (matchIndex == MemberLinks.UNKNOWN) {
@@ -115,7 +115,7 @@ public final class ReconfigCheck {
     if (!keepsUp && matchIndex < lastIndex * READY_RATIO) {
       return EtcdError.LEARNER_NOT_READY;
     }
-    boolean enough = started(members, 0) + 1 >= quorum(members.voters().size() + 1);
+    boolean enough = countStarted(members, 0) + 1 >= quorum(members.voters().size() + 1);
     return !rules.strict() || enough ? null : EtcdError.NOT_ENOUGH_STARTED;
   }
 
@@ -123,7 +123,7 @@ public final class ReconfigCheck {
     return voters / 2 + 1;
   }
 
-  private static int started(MemberTable members, long exceptId) {
+  private static int countStarted(MemberTable members, long exceptId) {
     int count = 0;
     for (Member member : members.list()) {
       boolean counts = !member.getIsLearner() && member.getID() != exceptId;
@@ -132,7 +132,7 @@ public final class ReconfigCheck {
     return count;
   }
 
-  private int connected(MemberTable members) {
+  private int countConnected(MemberTable members) {
     int count = 0;
     for (long voter : members.voters()) {
       count += voter == memberId || links.connectedNs(voter) >= STABLE_CONNECTION_NS ? 1 : 0;

@@ -11,7 +11,7 @@ import io.mooring.backup.StoreScans;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemoryAccount;
-import io.mooring.diagnostics.Probes;
+import io.mooring.diagnostics.HealthProbes;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseExpiry;
@@ -24,11 +24,11 @@ import io.mooring.read.LeaseReader;
 import io.mooring.read.RangeReader;
 import io.mooring.read.ReaderPool;
 import io.mooring.service.call.AccessControl;
-import io.mooring.service.call.PasswordLogins;
+import io.mooring.service.call.CredentialCache;
 import io.mooring.service.call.RenewalCache;
 import io.mooring.service.leader.LeaderClient;
 import io.mooring.service.leader.LeaderRouter;
-import io.mooring.service.leader.LeaseClient;
+import io.mooring.service.leader.RenewalForwarder;
 import io.mooring.service.local.KeyQueue;
 import io.mooring.service.local.LocalClient;
 import io.mooring.watch.WatchHub;
@@ -96,7 +96,7 @@ public final class ServiceFactory {
    * Dependencies that only the Maintenance, Cluster and Auth services need.
    *
    * @param unixSeconds the wall clock, for new member IDs and backup times
-   * @param disputed whether there is a state hash mismatch with another voting member that no
+   * @param diverged whether there is a state hash mismatch with another voting member that no
    *     majority has resolved
    */
   public record Administration(
@@ -106,9 +106,9 @@ public final class ServiceFactory {
       MemberLinks links,
       ReconfigCheck.Rules reconfigRules,
       PasswordHasher passwords,
-      PasswordLogins logins,
+      CredentialCache logins,
       LongSupplier unixSeconds,
-      BooleanSupplier disputed) {}
+      BooleanSupplier diverged) {}
 
   /** One event loop's KV and Lease services, and the components that its other services share. */
   public record Core(
@@ -221,9 +221,9 @@ public final class ServiceFactory {
             access,
             proposer,
             admission,
-            leaseClient(loop),
+            renewalForwarder(loop),
             leases,
-            new LeaseService.Grants(settings.minTtlSeconds(), new Random(seed))),
+            new LeaseService.GrantPolicy(settings.minTtlSeconds(), new Random(seed))),
         auditor);
   }
 
@@ -238,13 +238,13 @@ public final class ServiceFactory {
         administration.leadership(),
         administration.scans(),
         administration.unixSeconds(),
-        administration.disputed(),
+        administration.diverged(),
         core.auditor());
   }
 
   /** Creates an event loop's access to the leader's lease deadlines. */
-  public LeaseClient leaseClient(Loop loop) {
-    return new LeaseClient(loop, leaderRouter, cluster.leases());
+  public RenewalForwarder renewalForwarder(Loop loop) {
+    return new RenewalForwarder(loop, leaderRouter, cluster.leases());
   }
 
   /** Returns the minimum TTL with which a lease is granted. */
@@ -268,7 +268,7 @@ public final class ServiceFactory {
         consensus,
         access,
         new LocalClient.Methods(
-            kv::range, kv::ownTxn, kv::deleteRange, lease::grant, lease::revokeIfEmpty),
+            kv::range, kv::internalTxn, kv::deleteRange, lease::grant, lease::revokeIfEmpty),
         hub);
   }
 
@@ -303,10 +303,11 @@ public final class ServiceFactory {
    * Creates the health probes for an event loop.
    *
    * @param listening whether the client URLs accept connections
-   * @param disputed see {@link Administration#disputed}
+   * @param diverged see {@link Administration#diverged}
    */
-  public Probes probes(Loop loop, BooleanSupplier listening, BooleanSupplier disputed) {
-    return new Probes(loop, member.memberId(), consensus, reader(loop), stats, listening, disputed);
+  public HealthProbes probes(Loop loop, BooleanSupplier listening, BooleanSupplier diverged) {
+    return new HealthProbes(
+        loop, member.memberId(), consensus, reader(loop), stats, listening, diverged);
   }
 
   private RangeReader reader(Loop loop) {

@@ -39,7 +39,7 @@ final class WatchQueues {
   private static final long MEMORY_POLL_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /** This status code makes clients open a new stream, on which they learn what was compacted. */
-  private static final WireError OVERTAKEN =
+  private static final WireError COMPACTED_DURING_SEND =
       new TransportError(
           Code.UNAVAILABLE, "mooring: a revision was compacted while its events were being sent");
 
@@ -134,7 +134,7 @@ final class WatchQueues {
     private long writtenAtProgressBytes;
 
     /** Total bytes that the client had read when it last made progress. */
-    private long takenAtProgressBytes;
+    private long readAtProgressBytes;
 
     /** The size of the response for which the stream is waiting in {@link #starved}, or 0. */
     private long awaitedBytes;
@@ -149,19 +149,19 @@ final class WatchQueues {
       if (awaitedBytes > 0 || replies.full()) {
         return true;
       }
-      if (!over(1)) {
+      if (!reachedLimits(1)) {
         return false;
       }
       wasFull = true;
       // Check again: if the last response was sent before wasFull was set, nothing would resume
       // this stream.
-      return over(1);
+      return reachedLimits(1);
     }
 
     /**
      * Returns whether the stream has reached any of its limits, each divided by {@code divisor}.
      */
-    private boolean over(int divisor) {
+    private boolean reachedLimits(int divisor) {
       long queued = bytes.get();
       return responses.get() >= bounds.streamResponses() / divisor
           || queued >= bounds.streamBytes() / divisor
@@ -198,7 +198,7 @@ final class WatchQueues {
       loopMemory.acquire(size);
       writtenBytes += size;
       if (bytes.addAndGet(size) > ReplyBuffer.FREE_BYTES && reader == null) {
-        watchReader();
+        monitorSlowReader();
       }
       return ReplyBuffer.of(response, () -> sent(size));
     }
@@ -208,13 +208,13 @@ final class WatchQueues {
       responses.decrementAndGet();
       bytes.addAndGet(-size);
       loopMemory.release(size);
-      if (wasFull && !over(2)) {
+      if (wasFull && !reachedLimits(2)) {
         wasFull = false;
         loop.execute(onDrain);
       }
     }
 
-    private void watchReader() {
+    private void monitorSlowReader() {
       SlowReaders.Reader watched = slowReaders.watch(memory, SlowReaders.NO_TIMEOUT, this::reset);
       watched.beforeCheck(() -> reportProgress(watched));
       reader = watched;
@@ -228,7 +228,7 @@ final class WatchQueues {
         watched.end();
         reader = null;
       } else if (takenBytes >= writtenAtProgressBytes
-          || takenBytes - takenAtProgressBytes >= SlowReaders.PROGRESS_BYTES) {
+          || takenBytes - readAtProgressBytes >= SlowReaders.PROGRESS_BYTES) {
         watched.progress();
         markProgress();
       }
@@ -236,7 +236,7 @@ final class WatchQueues {
 
     private void markProgress() {
       writtenAtProgressBytes = writtenBytes;
-      takenAtProgressBytes = writtenBytes - bytes.get();
+      readAtProgressBytes = writtenBytes - bytes.get();
     }
 
     private void reset() {
@@ -249,12 +249,13 @@ final class WatchQueues {
     public int maxResponseBytes() {
       return (int)
           Math.min(
-              Integer.MAX_VALUE, replies.takesParts() ? Long.MAX_VALUE : memory.maxCapacityBytes());
+              Integer.MAX_VALUE,
+              replies.supportsParts() ? Long.MAX_VALUE : memory.maxCapacityBytes());
     }
 
     @Override
     public PartialResponse begin(int responseBytes) {
-      return replies.takesParts() ? new Streamed(responseBytes) : new Joined(responseBytes);
+      return replies.supportsParts() ? new Streamed(responseBytes) : new Joined(responseBytes);
     }
 
     /** A response that is sent part by part. */
@@ -279,7 +280,7 @@ final class WatchQueues {
 
       @Override
       public void abandon() {
-        replies.fail(OVERTAKEN);
+        replies.fail(COMPACTED_DURING_SEND);
       }
     }
 

@@ -60,7 +60,7 @@ public final class WatchService {
   private final Set<Stream> streams = new HashSet<>();
 
   /** The users and roles against which the open watchers were last checked. */
-  private AuthTable checkedAuth = AuthTable.OFF;
+  private AuthTable checkedAuth = AuthTable.DISABLED;
 
   private final CoalescingTask nextCheck;
 
@@ -138,7 +138,7 @@ public final class WatchService {
     private boolean paused;
 
     /** Whether the stream's credentials have been accepted for at least one watcher. */
-    private boolean served;
+    private boolean everAuthorized;
 
     /** The most recently authenticated user of the stream. */
     private String user = "";
@@ -179,7 +179,7 @@ public final class WatchService {
         case PROGRESS_REQUEST -> session.requestProgress();
         case REQUESTUNION_NOT_SET -> {} // ignored, as in etcd
       }
-      if (!paused && !replies.isClosed() && !takesRequests()) {
+      if (!paused && !replies.isClosed() && !acceptsRequests()) {
         paused = true;
         replies.pauseRequests();
       }
@@ -199,10 +199,11 @@ public final class WatchService {
               request.getProgressNotify(),
               request.getFragment());
       if (!access.enabled()) {
-        createOrRefuse(spec);
+        createOrReject(spec);
         return;
       }
-      Future<Caller> allowed = access.callerWith(context, consensus.view(), Access.reading(range));
+      Future<Caller> allowed =
+          access.authenticateAndAuthorize(context, consensus.view(), Access.reading(range));
       boolean waits = !allowed.isComplete();
       if (waits) {
         // The token is newer than this member's state. Pause, so that requests are handled in
@@ -216,7 +217,7 @@ public final class WatchService {
             }
             if (done.succeeded()) {
               user = done.result().user();
-              createOrRefuse(spec);
+              createOrReject(spec);
             } else {
               rejectOrRetry(done.cause());
             }
@@ -235,7 +236,7 @@ public final class WatchService {
       if (retry != null && session.isResumable()) {
         replies.fail(retry);
       } else {
-        session.reject(refusalText(cause));
+        session.reject(rejectionText(cause));
       }
     }
 
@@ -243,7 +244,7 @@ public final class WatchService {
     private @Nullable WireError retryError(Throwable cause) {
       return cause instanceof EtcdException failure
               && (StreamRetries.isTransient(failure.error())
-                  || retries.curedByNewToken(context, failure.error(), served))
+                  || retries.shouldRetryWithNewToken(context, failure.error(), everAuthorized))
           ? StreamRetries.retryable(failure.error())
           : null;
     }
@@ -253,8 +254,8 @@ public final class WatchService {
      * rejected watcher but reopens a failed stream, possibly on another member. If failing the
      * stream would interrupt other watchers, only the new one is rejected.
      */
-    private void createOrRefuse(WatchSpec spec) {
-      served = true;
+    private void createOrReject(WatchSpec spec) {
+      everAuthorized = true;
       if (session.tryCreate(spec, context.holder())) {
         return;
       }
@@ -294,8 +295,8 @@ public final class WatchService {
       Caller caller = new Caller(user, auth.revision());
       session.cancelIf(
           range -> {
-            WireError refusal = Authorizer.check(auth, caller, Access.reading(range));
-            return refusal == null ? null : refusalText(refusal.exception());
+            WireError rejection = Authorizer.check(auth, caller, Access.reading(range));
+            return rejection == null ? null : rejectionText(rejection.exception());
           });
     }
 
@@ -303,7 +304,7 @@ public final class WatchService {
      * Each request may add a response, so requests are not read while a client has too many
      * responses queued.
      */
-    private boolean takesRequests() {
+    private boolean acceptsRequests() {
       if (session.deferredResponses() >= bounds.streamResponses()) {
         queue.drainAfterNextResponse();
         return false;
@@ -313,11 +314,11 @@ public final class WatchService {
 
     private void drained() {
       if (!replies.isClosed() && !queue.full()) {
-        if (paused && takesRequests()) {
+        if (paused && acceptsRequests()) {
           paused = false;
           replies.resumeRequests();
         }
-        session.drained();
+        session.onDrained();
       }
     }
   }
@@ -326,12 +327,12 @@ public final class WatchService {
    * Formats a rejection like a Go error with a gRPC status, which is what etcd puts in the
    * response: {@code rpc error: code = PermissionDenied desc = …}.
    */
-  private static String refusalText(Throwable cause) {
-    WireError refusal =
-        cause instanceof EtcdException refused ? refused.error() : EtcdError.PERMISSION_DENIED;
+  private static String rejectionText(Throwable cause) {
+    WireError rejection =
+        cause instanceof EtcdException rejected ? rejected.error() : EtcdError.PERMISSION_DENIED;
     StringBuilder text = new StringBuilder("rpc error: code = ");
     boolean upper = true;
-    String name = refusal.code().name();
+    String name = rejection.code().name();
     for (int i = 0; i < name.length(); i++) {
       char c = name.charAt(i);
       if (c == '_') {
@@ -341,6 +342,6 @@ public final class WatchService {
         upper = false;
       }
     }
-    return text.append(" desc = ").append(refusal.text()).toString();
+    return text.append(" desc = ").append(rejection.text()).toString();
   }
 }

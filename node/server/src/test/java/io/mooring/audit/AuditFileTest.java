@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mooring.base.MemoryAccount;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -88,7 +88,7 @@ class AuditFileTest {
   void aFileThatCannotBeOpenedRefusesTheStart() {
     path = directory.resolve("missing/audit.log");
     assertThatThrownBy(this::open)
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining("audit-log: cannot append to " + path);
   }
 

@@ -96,7 +96,7 @@ public final class Accounts implements AutoCloseable {
             .setAuthRevision(view().auth().revision())
             .setAuth(command)
             .build();
-    assertThat(consensus.applyNow(whole).refusal()).isNull();
+    assertThat(consensus.applyNow(whole).rejection()).isNull();
   }
 
   private static String base64(String hash) {

@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PasswordHasherTest {
 
-  private static final PasswordHasher.Matches NONE_KNOWN =
-      new PasswordHasher.Matches() {
+  private static final PasswordHasher.VerifiedPasswords NONE_KNOWN =
+      new PasswordHasher.VerifiedPasswords() {
         @Override
         public boolean contains(byte[] password) {
           return false;

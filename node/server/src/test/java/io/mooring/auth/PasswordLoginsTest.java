@@ -9,7 +9,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.internalpb.PasswordsAnswer;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
-import io.mooring.service.call.PasswordLogins;
+import io.mooring.service.call.CredentialCache;
 import io.mooring.service.call.PasswordSync;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -40,11 +40,11 @@ class PasswordLoginsTest {
     final PasswordHasher hasher = new PasswordHasher(pool, 4);
     final CompletableFuture<Boolean> unblocked = new CompletableFuture<>();
     final Accounts users;
-    final PasswordLogins logins;
+    final CredentialCache logins;
 
     Member(Path directory) throws Exception {
       users = new Accounts(directory);
-      logins = new PasswordLogins(users.consensus, hasher);
+      logins = new CredentialCache(users.consensus, hasher);
     }
 
     String hash(String password) {

@@ -139,7 +139,7 @@ class UnknownSettingsTest {
     for (NodeConfig config :
         List.of(read("--config", "mooring.yml"), read(Map.of("MOORING_CONFIG", "mooring.yml")))) {
       assertThat(config.unknownSettings())
-          .map(UnknownSetting::meant)
+          .map(UnknownSetting::suggestion)
           .containsExactly("config-file");
       assertThat(config.warnings())
           .singleElement()

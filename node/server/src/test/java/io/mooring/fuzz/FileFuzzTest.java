@@ -11,10 +11,10 @@ import io.mooring.config.Settings;
 import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.PemFile;
 import io.mooring.net.tls.TestAuthority;
-import io.mooring.net.tls.Tls;
 import io.mooring.net.tls.TlsConfig;
 import io.mooring.net.tls.TlsConfig.Trust;
 import io.mooring.net.tls.TlsException;
+import io.mooring.net.tls.TlsSupport;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.math.BigInteger;
@@ -114,7 +114,7 @@ class FileFuzzTest {
             null,
             new Trust(pem("ca.crt"), pem("crl.pem"), List.of(), List.of(), true),
             TlsConfig.NONE.protocols());
-    new Tls(config, Instant::now).close();
+    new TlsSupport(config, Instant::now).close();
     List<Path> files =
         List.of("a.crt", "a.key", "ca.crt", "crl.pem").stream().map(directory::resolve).toList();
     List<byte[]> valid = read(files);
@@ -126,7 +126,7 @@ class FileFuzzTest {
           int at = mutator.random().nextInt(files.size());
           Files.write(files.get(at), mutator.damage(valid.get(at), valid));
           try {
-            new Tls(config, Instant::now).close();
+            new TlsSupport(config, Instant::now).close();
           } catch (TlsException refusal) {
             assertOneLine(refusal);
           }

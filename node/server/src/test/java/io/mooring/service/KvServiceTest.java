@@ -391,7 +391,7 @@ class KvServiceTest {
     for (int i = 0; i < 500; i++) {
       put(String.format(Locale.ROOT, "k%03d", i), "v".repeat(1_000));
     }
-    assertRefused("KV/Txn", ranges(100, 50).build(), ReplyBuffer.REFUSAL);
+    assertRefused("KV/Txn", ranges(100, 50).build(), ReplyBuffer.REJECTION);
     TxnResponse few = txn(ranges(10, 50).build());
     assertThat(few.getResponses(9).getResponseRange().getKvsCount()).isEqualTo(50);
     assertThat(few.getResponses(9).getResponseRange().getCount()).isEqualTo(500);
@@ -408,7 +408,7 @@ class KvServiceTest {
     assertThat(seen.getHeader().getRevision()).isEqualTo(whole.getHeader().getRevision());
     // Beyond the budget, the write is applied and only its reply is replaced by an error.
     TxnRequest.Builder much = ranges(100, 0).addSuccess(0, write);
-    assertRefused("KV/Txn", much.build(), ReplyBuffer.WRITTEN);
+    assertRefused("KV/Txn", much.build(), ReplyBuffer.WRITE_APPLIED);
     long modified = seen.getKvs(100).getModRevision();
     assertThat(range(RangeRequest.newBuilder().setKey(bytes("k100")).build()).getKvs(0))
         .matches(kv -> kv.getModRevision() == modified + 1);

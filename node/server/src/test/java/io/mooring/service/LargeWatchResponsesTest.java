@@ -296,7 +296,7 @@ class LargeWatchResponsesTest {
     }
 
     @Override
-    public boolean takesParts() {
+    public boolean supportsParts() {
       return takesParts;
     }
 

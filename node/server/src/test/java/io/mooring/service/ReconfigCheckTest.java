@@ -75,7 +75,7 @@ class ReconfigCheckTest {
   void aVoterIsAddedOnlyIfTheNewQuorumIsStartedAndConnected() {
     forAllClusters(
         world -> {
-          EtcdError refusal = world.check(true).add(world.table(), false);
+          EtcdError refusal = world.check(true).checkAdd(world.table(), false);
           boolean enough =
               world.startedCount() >= quorum(world.voters() + 1)
                   || (world.voters() == 1 && world.startedCount() == 1);
@@ -87,7 +87,7 @@ class ReconfigCheckTest {
                   !enough
                       ? EtcdError.NOT_ENOUGH_STARTED
                       : healthy ? null : EtcdError.UNHEALTHY_CLUSTER);
-          assertThat(world.check(true).add(world.table(), true))
+          assertThat(world.check(true).checkAdd(world.table(), true))
               .as("learner, %s", world)
               .isEqualTo(healthy ? null : EtcdError.UNHEALTHY_CLUSTER);
         });
@@ -98,7 +98,7 @@ class ReconfigCheckTest {
     forAllClusters(
         world -> {
           for (int target = 1; target <= world.voters(); target++) {
-            EtcdError refusal = world.check(true).remove(world.table(), target);
+            EtcdError refusal = world.check(true).checkRemove(world.table(), target);
             int remaining = world.voters() - 1;
             int remainingStarted =
                 world.startedCount() - (World.has(world.started(), target) ? 1 : 0);
@@ -118,7 +118,7 @@ class ReconfigCheckTest {
   void aLearnerIsPromotedOnlyIntoAQuorumThatHasStarted() {
     forAllClusters(
         world ->
-            assertThat(world.check(true).promote(world.table(), LEARNER))
+            assertThat(world.check(true).checkPromote(world.table(), LEARNER))
                 .as("%s", world)
                 .isEqualTo(
                     world.startedCount() + 1 >= quorum(world.voters() + 1)
@@ -131,9 +131,9 @@ class ReconfigCheckTest {
     forAllClusters(
         world -> {
           ReconfigCheck lenient = world.check(false);
-          assertThat(lenient.add(world.table(), false)).isNull();
-          assertThat(lenient.remove(world.table(), 1)).isNull();
-          assertThat(lenient.promote(world.table(), LEARNER)).isNull();
+          assertThat(lenient.checkAdd(world.table(), false)).isNull();
+          assertThat(lenient.checkRemove(world.table(), 1)).isNull();
+          assertThat(lenient.checkPromote(world.table(), LEARNER)).isNull();
         });
   }
 
@@ -141,6 +141,6 @@ class ReconfigCheckTest {
   void aLearnerMayAlwaysBeRemoved() {
     MemberTable table =
         new World(1, 0, 0).table().with(Member.newBuilder().setID(9).setIsLearner(true).build());
-    assertThat(new World(1, 0, 0).check(true).remove(table, 9)).isNull();
+    assertThat(new World(1, 0, 0).check(true).checkRemove(table, 9)).isNull();
   }
 }

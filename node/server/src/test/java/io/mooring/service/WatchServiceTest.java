@@ -31,9 +31,9 @@ import io.mooring.read.LeaseReader;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
+import io.mooring.service.call.CallOrigin;
 import io.mooring.service.call.Credentials;
 import io.mooring.service.call.OpenAccess;
-import io.mooring.service.call.Origin;
 import io.mooring.service.call.RenewalCache;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
@@ -69,11 +69,11 @@ class WatchServiceTest {
   private HubWorld world;
 
   private final MemoryAccount memory = new MemoryAccount(8 << 20);
-  private AuthTable auth = AuthTable.OFF;
+  private AuthTable auth = AuthTable.DISABLED;
   private boolean goClients;
   private @Nullable Caller tokenUser;
 
-  private record Sender(Credentials credentials, boolean isGoClient) implements Origin {
+  private record Sender(Credentials credentials, boolean isGoClient) implements CallOrigin {
     @Override
     public String callName() {
       return "Watch/Watch";

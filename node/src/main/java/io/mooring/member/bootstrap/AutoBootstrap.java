@@ -6,9 +6,9 @@ import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.KnownCluster;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
-import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.cluster.MemberIds;
@@ -17,13 +17,13 @@ import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.KnownClusterFile;
 import io.mooring.member.datadir.Syncs;
 import io.mooring.member.listeners.InternalListeners;
-import io.mooring.member.listeners.StartProbes;
+import io.mooring.member.listeners.StartupProbes;
 import io.mooring.membership.ClusterSearch;
-import io.mooring.membership.Newcomer;
-import io.mooring.membership.NewcomerDecision.Place;
-import io.mooring.membership.NewcomerDecision.Step;
-import io.mooring.net.tls.Tls;
-import io.mooring.peer.NewcomerNetwork;
+import io.mooring.membership.JoinDecision.StartAsMember;
+import io.mooring.membership.JoinDecision.Step;
+import io.mooring.membership.JoiningMember;
+import io.mooring.net.tls.TlsSupport;
+import io.mooring.peer.JoiningMemberNetwork;
 import io.mooring.peer.PeerEndpoint;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -56,12 +56,12 @@ public final class AutoBootstrap {
   private final NodeConfig config;
   private final VertxLoop loop;
   private final Loop files;
-  private final Tls peerTls;
-  private final Tls clientTls;
+  private final TlsSupport peerTls;
+  private final TlsSupport clientTls;
   private final BooleanSupplier closing;
 
   /** The member ID in the data directory has been removed from the cluster. */
-  public static final class RemovedException extends StartException {
+  public static final class RemovedException extends StartupException {
     private static final long serialVersionUID = 1L;
 
     RemovedException() {
@@ -79,8 +79,8 @@ public final class AutoBootstrap {
       NodeConfig config,
       VertxLoop loop,
       Loop files,
-      Tls peerTls,
-      Tls clientTls,
+      TlsSupport peerTls,
+      TlsSupport clientTls,
       BooleanSupplier closing) {
     this.config = config;
     this.loop = loop;
@@ -93,7 +93,7 @@ public final class AutoBootstrap {
   /**
    * Returns the bootstrap for a first startup.
    *
-   * @throws StartException if a setting is invalid; names the setting and the rule
+   * @throws StartupException if a setting is invalid; names the setting and the rule
    */
   public Bootstrap begin() {
     Bootstrap.checkAutomatic(config);
@@ -103,13 +103,16 @@ public final class AutoBootstrap {
       while (true) {
         long ownId = MemberIds.automatic(directory.id());
         Step step =
-            search(new Identity(0, ownId), directory.metCluster(), met -> remember(directory, met));
-        if (step instanceof Place place) {
+            search(
+                new Identity(0, ownId),
+                directory.seenCluster(),
+                known -> remember(directory, known));
+        if (step instanceof StartAsMember place) {
           directory.setJoining(
               place.members().stream().anyMatch(it -> it.getID() == ownId && it.getIsLearner()));
           return bootstrap(place);
         }
-        directory.renew();
+        directory.assignNewId();
       }
     }
   }
@@ -121,24 +124,27 @@ public final class AutoBootstrap {
    * @throws RemovedException if the cluster has since removed the member
    */
   public Bootstrap resume(Identity identity) {
-    KnownCluster met = KnownClusterFile.MET.read(config.dataDir());
-    if (search(identity, met, more -> {}) instanceof Place place) {
+    KnownCluster known = KnownClusterFile.MET.read(config.dataDir());
+    if (search(identity, known, more -> {}) instanceof StartAsMember place) {
       return bootstrap(place);
     }
     throw new RemovedException();
   }
 
   /** Returns the sorted peer URLs of each member in initial-cluster, keyed by member name. */
-  public static SortedMap<String, List<String>> founders(NodeConfig config) {
-    SortedMap<String, List<String>> founders = new TreeMap<>();
-    config.cluster().members().forEach((name, urls) -> founders.put(name, PeerUrls.texts(urls)));
-    return founders;
+  public static SortedMap<String, List<String>> initialMembers(NodeConfig config) {
+    SortedMap<String, List<String>> initialMembers = new TreeMap<>();
+    config
+        .cluster()
+        .members()
+        .forEach((name, urls) -> initialMembers.put(name, PeerUrls.texts(urls)));
+    return initialMembers;
   }
 
-  private Bootstrap bootstrap(Place place) {
+  private Bootstrap bootstrap(StartAsMember place) {
     LOG.info(
         "{} cluster {} as member {}",
-        place.founding() ? "bootstrapping" : "joining",
+        place.bootstrapping() ? "bootstrapping" : "joining",
         Long.toHexString(place.clusterId()),
         Long.toHexString(place.memberId()));
     return Bootstrap.at(config, place);
@@ -148,11 +154,11 @@ public final class AutoBootstrap {
    * Persists the discovered cluster. If the disk is full, the member still remembers it until it
    * stops.
    */
-  private void remember(EmptyDirectory directory, KnownCluster met) {
+  private void remember(EmptyDirectory directory, KnownCluster known) {
     files.execute(
         () -> {
           try {
-            directory.storeMetCluster(met);
+            directory.storeSeenCluster(known);
           } catch (IOException e) {
             LOG.warn(
                 "data-dir: {}: failed to record the discovered cluster: {}",
@@ -162,50 +168,50 @@ public final class AutoBootstrap {
         });
   }
 
-  private Step search(Identity identity, KnownCluster met, Consumer<KnownCluster> remember) {
+  private Step search(Identity identity, KnownCluster known, Consumer<KnownCluster> remember) {
     long electionTimeoutNs = config.timing().electionTimeoutNs();
-    NewcomerNetwork network = new NewcomerNetwork(loop, peerTls, electionTimeoutNs);
+    JoiningMemberNetwork network = new JoiningMemberNetwork(loop, peerTls, electionTimeoutNs);
     ClusterSearch search =
         new ClusterSearch(
-            loop, newcomer(identity), callsOver(network), met, remember, electionTimeoutNs);
+            loop, joiningMember(identity), callsOver(network), known, remember, electionTimeoutNs);
     Handler<HttpServerRequest> endpoint = network.endpoint(search);
     List<InternalListeners> listeners = new ArrayList<>();
     try {
       listeners.add(
           listen(config.urls().listenPeer(), peerTls, request -> servePeer(request, endpoint)));
-      StartProbes probes = new StartProbes("membership", search::waitingFor);
+      StartupProbes probes = new StartupProbes("membership", search::waitingFor);
       listeners.add(listen(config.urls().listenMetrics(), clientTls, probes));
       Future<Step> found = search.start();
       loop.execute(() -> checkClosing(search, found));
-      return Futures.awaitWithoutLimit(found, "discovering the cluster");
+      return BlockingFutures.awaitWithoutLimit(found, "discovering the cluster");
     } finally {
-      search.stop(new StartException("startup aborted"));
+      search.stop(new StartupException("startup aborted"));
       loop.execute(network::close);
-      listeners.forEach(bound -> Futures.await(bound.close(), "closing the listeners"));
+      listeners.forEach(bound -> BlockingFutures.await(bound.close(), "closing the listeners"));
       Promise<Void> stored = loop.promise();
       loop.execute(() -> files.execute(stored::complete));
-      Futures.await(stored.future(), "recording the discovered cluster");
+      BlockingFutures.await(stored.future(), "recording the discovered cluster");
     }
   }
 
-  private Newcomer newcomer(Identity identity) {
-    SortedMap<String, List<String>> founders = founders(config);
+  private JoiningMember joiningMember(Identity identity) {
+    SortedMap<String, List<String>> initialMembers = initialMembers(config);
     List<String> advertised = PeerUrls.texts(config.urls().advertisePeer());
     Member member =
         Member.newBuilder()
             .setID(identity.memberId())
             .setName(config.name())
-            .addAllPeerURLs(founders.getOrDefault(config.name(), advertised))
+            .addAllPeerURLs(initialMembers.getOrDefault(config.name(), advertised))
             .build();
-    return new Newcomer(
+    return new JoiningMember(
         member,
         identity.clusterId(),
-        founders,
+        initialMembers,
         config.cluster().token(),
         config.cluster().needsInit());
   }
 
-  private static ClusterSearch.Calls callsOver(NewcomerNetwork network) {
+  private static ClusterSearch.Calls callsOver(JoiningMemberNetwork network) {
     return new ClusterSearch.Calls() {
       @Override
       public Future<ClusterDescription> describe(
@@ -220,8 +226,9 @@ public final class AutoBootstrap {
     };
   }
 
-  private InternalListeners listen(List<URI> urls, Tls tls, Handler<HttpServerRequest> handler) {
-    return Futures.await(InternalListeners.start(loop, urls, tls, handler), "listening");
+  private InternalListeners listen(
+      List<URI> urls, TlsSupport tls, Handler<HttpServerRequest> handler) {
+    return BlockingFutures.await(InternalListeners.start(loop, urls, tls, handler), "listening");
   }
 
   private static void servePeer(HttpServerRequest request, Handler<HttpServerRequest> endpoint) {
@@ -234,7 +241,7 @@ public final class AutoBootstrap {
 
   private void checkClosing(ClusterSearch search, Future<Step> found) {
     if (closing.getAsBoolean()) {
-      search.stop(new StartException("startup aborted: " + search.waitingFor()));
+      search.stop(new StartupException("startup aborted: " + search.waitingFor()));
     } else if (!found.isComplete()) {
       loop.timer(CHECK_CLOSING_NS, () -> checkClosing(search, found));
     }

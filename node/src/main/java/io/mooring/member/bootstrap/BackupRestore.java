@@ -12,7 +12,7 @@ import io.mooring.backup.DatabaseLoader.Loaded;
 import io.mooring.backup.DatabaseLoader.Revisions;
 import io.mooring.backup.bolt.BoltReader;
 import io.mooring.base.Check;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.log.LogConfig;
@@ -23,11 +23,11 @@ import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.DataFile;
 import io.mooring.member.datadir.Engines;
+import io.mooring.member.datadir.FileOwnership;
 import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.LogDirectory;
 import io.mooring.member.datadir.OfflineDirectory;
-import io.mooring.member.datadir.Ownership;
 import io.mooring.membership.ForceDecision.PreviousStart;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;
@@ -87,7 +87,7 @@ public final class BackupRestore {
    * restored cluster consists of the initial members, and this member joins it just as it joined
    * the old one. Blocks.
    *
-   * @throws StartException if the member would be unable to join because its directory still has
+   * @throws StartupException if the member would be unable to join because its directory still has
    *     data
    */
   public boolean joinsLater() {
@@ -98,7 +98,7 @@ public final class BackupRestore {
     try {
       checkUnused(target);
     } catch (IOException e) {
-      throw DataDirectory.refuse(target, e);
+      throw DataDirectory.error(target, e);
     }
     return true;
   }
@@ -108,7 +108,7 @@ public final class BackupRestore {
    *
    * @param snapshot the backup file, whose hash, if any, has already been verified
    * @param digest the backup's digest, which distinguishes the new cluster from the old one
-   * @throws StartException names what is unusable; the data directory is unchanged
+   * @throws StartupException names what is unusable; the data directory is unchanged
    */
   public Restored run(Path snapshot, byte[] digest) {
     Path target = config.dataDir().toAbsolutePath().normalize();
@@ -126,19 +126,19 @@ public final class BackupRestore {
       }
       Loaded loaded;
       try (BoltReader database = BoltReader.open(snapshot)) {
-        loaded = fill(staging, engine, bootstrap, database);
+        loaded = writeStagingDirectory(staging, engine, bootstrap, database);
       }
       publish(staging, target, exists);
       FileOps.syncDirectory(parent);
       // As on startup, this moves the Raft log to wal-dir and puts FORMAT next to the member
       // folder.
       try (DataDirectory directory = DataDirectory.open(target, format, config.disk().walDir())) {
-        directory.seal();
+        directory.completeStartup();
       }
-      Ownership.restore(target, config.disk().walDir());
+      FileOwnership.restore(target, config.disk().walDir());
       return new Restored(target, bootstrap.identity(), loaded);
     } catch (IOException | LogException | EngineException e) {
-      throw new StartException("snapshot restore: " + snapshot + ": " + reason(e));
+      throw new StartupException("snapshot restore: " + snapshot + ": " + reason(e));
     }
   }
 
@@ -159,11 +159,11 @@ public final class BackupRestore {
 
   private void checkUnused(Path target) throws IOException {
     if (Files.exists(target) && !Files.isDirectory(target)) {
-      throw DataDirectory.refuse(target, "is not a directory");
+      throw DataDirectory.error(target, "is not a directory");
     }
     Path member = DataFile.MEMBER.in(target);
     if (Files.exists(member, LinkOption.NOFOLLOW_LINKS) && !isEmptyDirectory(member)) {
-      throw DataDirectory.refuse(
+      throw DataDirectory.error(
           target,
           "not empty; a restore creates a new member, so move " + member + " elsewhere first");
     }
@@ -181,7 +181,7 @@ public final class BackupRestore {
   }
 
   /** Durably writes a complete data directory, and removes it on failure. */
-  private Loaded fill(
+  private Loaded writeStagingDirectory(
       Path staging, ConfiguredEngine engine, Bootstrap bootstrap, BoltReader database)
       throws IOException {
     FormatFile format = engine.format(bootstrap.identity());
@@ -193,7 +193,7 @@ public final class BackupRestore {
       // The settings may still include force-new-cluster, which must not remove the other members.
       directory.store(
           directory.directories().startedAt(CopyCheck.location(config), PreviousStart.UNKNOWN));
-      directory.seal();
+      directory.completeStartup();
       complete = true;
       return loaded;
     } finally {
@@ -214,7 +214,8 @@ public final class BackupRestore {
     Path live = directory.engines().live();
     Loaded loaded;
     try (MvccEngine engine = configured.open(EngineConfig.of(live, listener, new PinRegistry()))) {
-      loaded = new DatabaseLoader(database, engine, progress).load(founders(bootstrap), revisions);
+      loaded =
+          new DatabaseLoader(database, engine, progress).load(initialMembers(bootstrap), revisions);
     }
     EngineException failed = failure.get();
     if (failed != null) {
@@ -223,8 +224,8 @@ public final class BackupRestore {
     return loaded;
   }
 
-  private static List<Member> founders(Bootstrap bootstrap) {
-    return Check.present(bootstrap.founding(), "a restore makes a new cluster")
+  private static List<Member> initialMembers(Bootstrap bootstrap) {
+    return Check.present(bootstrap.bootstrapEntry(), "a restore makes a new cluster")
         .getFoundCluster()
         .getMembersList();
   }
@@ -255,7 +256,7 @@ public final class BackupRestore {
         FileOps.rename(staging, target);
       }
     } catch (FileSystemException e) {
-      throw DataDirectory.refuse(target, e);
+      throw DataDirectory.error(target, e);
     } finally {
       OfflineDirectory.remove(staging);
     }

@@ -4,14 +4,14 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
 import io.mooring.base.MemberUrl;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.NodeConfig.Cluster;
 import io.mooring.machine.cluster.MemberIds;
-import io.mooring.member.bootstrap.ClusterProbe.Found;
+import io.mooring.member.bootstrap.ClusterProbe.RunningCluster;
 import io.mooring.member.datadir.Identity;
-import io.mooring.membership.Newcomer;
-import io.mooring.membership.NewcomerDecision.Place;
+import io.mooring.membership.JoinDecision.StartAsMember;
+import io.mooring.membership.JoiningMember;
 import io.mooring.raft.core.Configuration;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * @param identity the cluster and member IDs
  * @param members the members known so far, which this member connects to until its member table is
  *     populated; empty on a restart
- * @param founding the first entry; null for a joining member and on a restart
+ * @param bootstrapEntry the first entry; null for a joining member and on a restart
  */
-public record Bootstrap(Identity identity, List<Member> members, @Nullable Command founding) {
+public record Bootstrap(Identity identity, List<Member> members, @Nullable Command bootstrapEntry) {
 
   private static final String NO_MEMBER_RESPONDS =
       "cannot fetch cluster info from peer urls: could not retrieve cluster information from the"
@@ -52,7 +52,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   private static final int ATTEMPTS_TO_JOIN = 5;
 
   /** Returns the bootstrap for a restart. */
-  public static Bootstrap known(Identity identity) {
+  public static Bootstrap forRestart(Identity identity) {
     return new Bootstrap(identity, List.of(), null);
   }
 
@@ -60,39 +60,40 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
    * Returns the bootstrap for a first startup.
    *
    * @param probe determines whether the cluster is already running
-   * @throws StartException if a setting is invalid; names the setting and the rule
+   * @throws StartupException if a setting is invalid; names the setting and the rule
    */
   public static Bootstrap of(NodeConfig config, ClusterProbe probe) {
     checkNotForced(config);
     Cluster cluster = config.cluster();
-    List<URI> own = own(config);
+    List<URI> own = ownPeerUrls(config);
     if (!cluster.existing()) {
       checkAdvertised(config, own);
     }
-    List<URI> others = others(config, own);
+    List<URI> others = otherPeerUrls(config, own);
     if (cluster.existing()) {
       return join(config, askToJoin(probe, others));
     }
-    return foundNew(config, cluster.token(), others.isEmpty() ? null : probe.ask(others));
+    return newCluster(config, cluster.token(), others.isEmpty() ? null : probe.query(others));
   }
 
   /** Validates the settings for a first startup with initial-cluster-state auto or join. */
   static void checkAutomatic(NodeConfig config) {
     checkNotForced(config);
     if (config.cluster().members().isEmpty()) {
-      throw refuse(config, "must list the initial members");
+      throw configError(config, "must list the initial members");
     }
     if (!config.cluster().needsInit()
-        && config.cluster().members().size() < Newcomer.MIN_FOUNDERS) {
-      throw refuse(
+        && config.cluster().members().size() < JoiningMember.MIN_INITIAL_MEMBERS) {
+      throw configError(
           config,
           "must list at least %s initial members when initial-cluster-state is auto"
-              .formatted(Newcomer.MIN_FOUNDERS));
+              .formatted(JoiningMember.MIN_INITIAL_MEMBERS));
     }
     if (config.cluster().members().containsKey(config.name())) {
-      checkAdvertised(config, own(config));
-    } else if (isLocal(config.urls().advertisePeer()) && !isLocal(others(config, List.of()))) {
-      throw new StartException(
+      checkAdvertised(config, ownPeerUrls(config));
+    } else if (isLocal(config.urls().advertisePeer())
+        && !isLocal(otherPeerUrls(config, List.of()))) {
+      throw new StartupException(
           "initial-advertise-peer-urls: must be set to the URLs at which other members can reach"
               + " this member");
     }
@@ -105,33 +106,33 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   }
 
   /** Returns the bootstrap for a member that found its cluster automatically. */
-  static Bootstrap at(NodeConfig config, Place place) {
-    checkSane(config, new Found(place.clusterId(), place.members()));
+  static Bootstrap at(NodeConfig config, StartAsMember place) {
+    validateDescription(config, new RunningCluster(place.clusterId(), place.members()));
     return new Bootstrap(
         new Identity(place.clusterId(), place.memberId()),
         place.members(),
-        place.founding() ? foundingEntry(place.members()) : null);
+        place.bootstrapping() ? newBootstrapEntry(place.members()) : null);
   }
 
   private static void checkNotForced(NodeConfig config) {
     if (config.rules().forceNewCluster()) {
-      throw new StartException(
+      throw new StartupException(
           "force-new-cluster: "
               + config.dataDir()
               + " contains no member data to create a new cluster from");
     }
   }
 
-  private static Command foundingEntry(List<Member> founders) {
+  private static Command newBootstrapEntry(List<Member> initialMembers) {
     return Command.newBuilder()
-        .setFoundCluster(FoundCluster.newBuilder().addAllMembers(founders))
+        .setFoundCluster(FoundCluster.newBuilder().addAllMembers(initialMembers))
         .build();
   }
 
-  private static @Nullable Found askToJoin(ClusterProbe probe, List<URI> others) {
-    Found found = null;
+  private static @Nullable RunningCluster askToJoin(ClusterProbe probe, List<URI> others) {
+    RunningCluster found = null;
     for (int i = 0; found == null && !others.isEmpty() && i < ATTEMPTS_TO_JOIN; i++) {
-      found = probe.ask(others);
+      found = probe.query(others);
     }
     return found;
   }
@@ -147,8 +148,8 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
    *     restore it
    */
   static Bootstrap ofBackup(NodeConfig config, String content) {
-    checkAdvertised(config, own(config));
-    return foundNew(config, config.cluster().token() + content, null);
+    checkAdvertised(config, ownPeerUrls(config));
+    return newCluster(config, config.cluster().token() + content, null);
   }
 
   /**
@@ -156,14 +157,14 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
    * any entry from the leader. It has an identity but still needs its peers' addresses.
    */
   public static Bootstrap rejoin(NodeConfig config, ClusterProbe probe, Identity identity) {
-    Found found = askToJoin(probe, others(config, own(config)));
+    RunningCluster found = askToJoin(probe, otherPeerUrls(config, ownPeerUrls(config)));
     if (found == null) {
-      throw refuse(config, NO_MEMBER_RESPONDS);
+      throw configError(config, NO_MEMBER_RESPONDS);
     }
-    checkSane(config, found);
+    validateDescription(config, found);
     boolean same = found.clusterId() == identity.clusterId();
     if (!same || found.members().stream().noneMatch(m -> m.getID() == identity.memberId())) {
-      throw refuse(
+      throw configError(
           config,
           String.format(
               Locale.ROOT,
@@ -177,8 +178,8 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   }
 
   /** Returns the Raft configuration for a joining member, or null if its own log contains it. */
-  public @Nullable Configuration joining() {
-    if (members.isEmpty() || founding != null) {
+  public @Nullable Configuration joinConfiguration() {
+    if (members.isEmpty() || bootstrapEntry != null) {
       return null;
     }
     return new Configuration(ids(false), List.of(), ids(true));
@@ -191,17 +192,17 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
         .toList();
   }
 
-  private static List<URI> others(NodeConfig config, List<URI> own) {
+  private static List<URI> otherPeerUrls(NodeConfig config, List<URI> own) {
     List<URI> others = new ArrayList<>();
     config.cluster().members().forEach((name, urls) -> others.addAll(urls));
     others.removeAll(own);
     return List.copyOf(others);
   }
 
-  private static List<URI> own(NodeConfig config) {
+  private static List<URI> ownPeerUrls(NodeConfig config) {
     List<URI> own = config.cluster().members().get(config.name());
     if (own == null) {
-      throw refuse(
+      throw configError(
           config,
           "couldn't find local name \"%s\" in the initial cluster configuration"
               .formatted(config.name()));
@@ -222,7 +223,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     List<String> unadvertised = missing(own, advertised);
     List<String> advertisedTexts = PeerUrls.texts(advertised);
     if (!unadvertised.isEmpty()) {
-      throw refuse(
+      throw configError(
           config,
           "--initial-cluster has %s but missing from --initial-advertise-peer-urls=%s (%s)"
               .formatted(
@@ -230,7 +231,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
                   String.join(",", advertisedTexts),
                   PeerUrls.difference(advertised, own)));
     }
-    throw refuse(
+    throw configError(
         config,
         "--initial-advertise-peer-urls has %s but missing from --initial-cluster=%s"
             .formatted(String.join(",", missing(advertised, own)), named(name, advertisedTexts)));
@@ -244,7 +245,8 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     return String.join(",", urls.stream().map(url -> name + "=" + url).toList());
   }
 
-  private static Bootstrap foundNew(NodeConfig config, String token, @Nullable Found running) {
+  private static Bootstrap newCluster(
+      NodeConfig config, String token, @Nullable RunningCluster running) {
     List<Member> members = new ArrayList<>();
     config
         .cluster()
@@ -261,29 +263,30 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
             });
     members.sort(Comparator.comparing(Member::getID, Long::compareUnsigned));
     // In the member table, a member has a name only after it has started once.
-    List<Member> founders =
+    List<Member> initialMembers =
         members.stream().map(member -> member.toBuilder().clearName().build()).toList();
-    List<Long> ids = founders.stream().map(Member::getID).toList();
-    List<String> own = PeerUrls.texts(own(config));
+    List<Long> ids = initialMembers.stream().map(Member::getID).toList();
+    List<String> own = PeerUrls.texts(ownPeerUrls(config));
     Identity identity = new Identity(MemberIds.cluster(ids), MemberIds.member(own, token));
     if (running != null) {
-      refuseIfAdded(running, identity, own);
+      rejectIfAdded(running, identity, own);
     }
     if (running != null && running.clusterId() == identity.clusterId()) {
-      refuseIfStarted(config, running.members(), identity.memberId());
+      rejectIfStarted(config, running.members(), identity.memberId());
     }
-    return new Bootstrap(identity, members, foundingEntry(founders));
+    return new Bootstrap(identity, members, newBootstrapEntry(initialMembers));
   }
 
   /**
    * Rejects bootstrapping a cluster if "member add" has already given this member a different ID.
    */
-  private static void refuseIfAdded(Found running, Identity identity, List<String> ownUrls) {
+  private static void rejectIfAdded(
+      RunningCluster running, Identity identity, List<String> ownUrls) {
     for (Member member : running.members()) {
       if (member.getID() != identity.memberId()
           && member.getName().isEmpty()
           && ownUrls.equals(member.getPeerURLsList())) {
-        throw new StartException(
+        throw new StartupException(
             String.format(
                 Locale.ROOT,
                 "initial-cluster-state: set to new, but cluster %x is already running and expects"
@@ -294,17 +297,17 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     }
   }
 
-  private static Bootstrap join(NodeConfig config, @Nullable Found found) {
+  private static Bootstrap join(NodeConfig config, @Nullable RunningCluster found) {
     if (found == null) {
-      throw refuse(config, NO_MEMBER_RESPONDS);
+      throw configError(config, NO_MEMBER_RESPONDS);
     }
-    checkSane(config, found);
+    validateDescription(config, found);
     Map<String, List<URI>> wanted = config.cluster().members();
     if (wanted.size() != found.members().size()) {
-      throw refuse(
+      throw configError(
           config,
           "%s: member count is unequal; add this member first (member add)"
-              .formatted(validating(found)));
+              .formatted(validationErrorPrefix(found)));
     }
     long ownId = 0;
     Map<String, List<URI>> left = new HashMap<>(wanted);
@@ -312,28 +315,28 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
       List<URI> urls = urls(config, member);
       String match = PeerUrls.find(urls, left);
       if (match == null) {
-        throw refuse(config, noMatch(found, member));
+        throw configError(config, noMatch(found, member));
       }
       left.remove(match);
       if (match.equals(config.name())) {
         ownId = member.getID();
       }
     }
-    refuseIfStarted(config, found.members(), ownId);
+    rejectIfStarted(config, found.members(), ownId);
     return new Bootstrap(new Identity(found.clusterId(), ownId), found.members(), null);
   }
 
-  private static String noMatch(Found found, Member member) {
+  private static String noMatch(RunningCluster found, Member member) {
     return String.format(
         Locale.ROOT,
         "%s: PeerURLs: no match found for existing member (%x, %s)",
-        validating(found),
+        validationErrorPrefix(found),
         member.getID(),
         list(member.getPeerURLsList()));
   }
 
   /** Returns the prefix of etcd's error message for a cluster that doesn't match the settings. */
-  private static String validating(Found found) {
+  private static String validationErrorPrefix(RunningCluster found) {
     List<String> members = new ArrayList<>();
     for (Member member : found.members()) {
       members.add(
@@ -359,7 +362,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   }
 
   /** Validates a cluster description from another member, like any other input. */
-  private static void checkSane(NodeConfig config, Found found) {
+  private static void validateDescription(NodeConfig config, RunningCluster found) {
     Set<Long> ids = new HashSet<>();
     Set<String> urls = new HashSet<>();
     boolean sane =
@@ -371,7 +374,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
       }
     }
     if (!sane) {
-      throw refuse(config, "another member returned an invalid cluster description");
+      throw configError(config, "another member returned an invalid cluster description");
     }
   }
 
@@ -379,10 +382,10 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
    * Rejects a member that has started before and lost its data. It may have voted or acknowledged
    * entries, and would break those promises by coming back empty with its old ID.
    */
-  private static void refuseIfStarted(NodeConfig config, List<Member> members, long ownId) {
+  private static void rejectIfStarted(NodeConfig config, List<Member> members, long ownId) {
     for (Member member : members) {
       if (member.getID() == ownId && !member.getName().isEmpty()) {
-        throw new StartException(
+        throw new StartupException(
             String.format(
                     Locale.ROOT,
                     "initial-cluster: member %x has already been bootstrapped, but %s is empty; ",
@@ -399,19 +402,19 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
       try {
         urls.add(new URI(text));
       } catch (URISyntaxException e) {
-        throw refuse(config, "another member returned an invalid peer URL");
+        throw configError(config, "another member returned an invalid peer URL");
       }
     }
     return urls;
   }
 
-  private static StartException refuse(NodeConfig config, String rule) {
+  private static StartupException configError(NodeConfig config, String rule) {
     List<String> parts = new ArrayList<>();
     config
         .cluster()
         .members()
         .forEach((name, urls) -> urls.forEach(url -> parts.add(name + "=" + url)));
     String value = String.join(",", parts.stream().sorted().toList());
-    return new StartException("initial-cluster: \"" + value + "\": " + rule);
+    return new StartupException("initial-cluster: \"" + value + "\": " + rule);
   }
 }

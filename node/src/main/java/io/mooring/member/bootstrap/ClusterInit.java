@@ -4,14 +4,14 @@ import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.InitAnswer;
 import io.mooring.api.internalpb.InitRequest;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
-import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.VertxLoop;
-import io.mooring.membership.Newcomer;
+import io.mooring.membership.JoiningMember;
 import io.mooring.net.dial.ConnectFailure;
-import io.mooring.net.tls.Tls;
-import io.mooring.peer.NewcomerNetwork;
+import io.mooring.net.tls.TlsSupport;
+import io.mooring.peer.JoiningMemberNetwork;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -38,8 +38,8 @@ public final class ClusterInit {
   private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final VertxLoop loop;
-  private final NewcomerNetwork network;
-  private final SortedMap<String, List<String>> founders;
+  private final JoiningMemberNetwork network;
+  private final SortedMap<String, List<String>> initialMembers;
   private final InitRequest request;
   private final Consumer<String> progress;
   private final Promise<Long> result;
@@ -47,13 +47,14 @@ public final class ClusterInit {
   private long deadlineNs;
   private String waitingFor = "";
 
-  private ClusterInit(VertxLoop loop, NodeConfig config, Tls tls, Consumer<String> progress) {
+  private ClusterInit(
+      VertxLoop loop, NodeConfig config, TlsSupport tls, Consumer<String> progress) {
     this.loop = loop;
-    this.network = new NewcomerNetwork(loop, tls, DESCRIBE_TIMEOUT_NS);
-    this.founders = AutoBootstrap.founders(config);
+    this.network = new JoiningMemberNetwork(loop, tls, DESCRIBE_TIMEOUT_NS);
+    this.initialMembers = AutoBootstrap.initialMembers(config);
     this.request =
         InitRequest.newBuilder()
-            .setTokenDigest(Newcomer.tokenDigest(config.cluster().token()))
+            .setTokenDigest(JoiningMember.tokenDigest(config.cluster().token()))
             .build();
     this.progress = progress;
     this.result = loop.promise();
@@ -66,20 +67,21 @@ public final class ClusterInit {
    * @param tls used for {@code https} peer URLs
    * @param progress told what the command is waiting for, whenever that changes
    * @return the cluster ID
-   * @throws StartException if a member rejects the request or the timeout expires
+   * @throws StartupException if a member rejects the request or the timeout expires
    */
-  public static long run(NodeConfig config, Tls tls, Duration timeout, Consumer<String> progress) {
+  public static long run(
+      NodeConfig config, TlsSupport tls, Duration timeout, Consumer<String> progress) {
     if (config.cluster().members().isEmpty()) {
-      throw new StartException("init: initial-cluster must list the initial members");
+      throw new StartupException("init: initial-cluster must list the initial members");
     }
     Vertx vertx = Vertx.vertx(VertxLoop.options().setEventLoopPoolSize(1));
     try {
       VertxLoop loop = new VertxLoop(vertx.getOrCreateContext());
       ClusterInit init = new ClusterInit(loop, config, tls, progress);
       loop.execute(() -> init.start(timeout.toNanos()));
-      return Futures.awaitWithoutLimit(init.result.future(), "init");
+      return BlockingFutures.awaitWithoutLimit(init.result.future(), "init");
     } finally {
-      Futures.await(vertx.close(), "closing the connections");
+      BlockingFutures.await(vertx.close(), "closing the connections");
     }
   }
 
@@ -90,28 +92,29 @@ public final class ClusterInit {
 
   private void attempt() {
     Map<String, String> failures = new TreeMap<>();
-    describeAll(failures).onSuccess(answers -> onDescribed(answers, failures));
+    describeAll(failures).onSuccess(responses -> onDescribed(responses, failures));
   }
 
-  private void onDescribed(Map<String, ClusterDescription> answers, Map<String, String> failures) {
-    for (Map.Entry<String, ClusterDescription> answer : answers.entrySet()) {
-      long ownId = answer.getValue().getClusterId();
-      long knownId = ownId != 0 ? ownId : answer.getValue().getKnown().getClusterId();
+  private void onDescribed(
+      Map<String, ClusterDescription> responses, Map<String, String> failures) {
+    for (Map.Entry<String, ClusterDescription> response : responses.entrySet()) {
+      long ownId = response.getValue().getClusterId();
+      long knownId = ownId != 0 ? ownId : response.getValue().getKnown().getClusterId();
       if (knownId != 0) {
         fail(
             String.format(
                 Locale.ROOT,
                 "rejected: the member at %s already %s cluster %x, which members with no data join"
                     + " automatically; see docs/operate/cluster.md",
-                answer.getKey(),
+                response.getKey(),
                 ownId != 0 ? "belongs to" : "knows of",
                 knownId));
         return;
       }
     }
-    String first = founders.firstKey();
-    List<String> urls = founders.getOrDefault(first, List.of());
-    String url = urls.stream().filter(answers::containsKey).findFirst().orElse(null);
+    String first = initialMembers.firstKey();
+    List<String> urls = initialMembers.getOrDefault(first, List.of());
+    String url = urls.stream().filter(responses::containsKey).findFirst().orElse(null);
     if (url == null) {
       String reason = "%s: %s".formatted(urls.get(0), failures.get(urls.get(0)));
       retry("waiting for initial member %s (%s)".formatted(first, reason), this::attempt);
@@ -119,30 +122,30 @@ public final class ClusterInit {
       // Let even the last attempt get its response, or it could bootstrap a cluster and still
       // report a failure.
       long timeoutNs = Math.max(0, deadlineNs - loop.nowNs()) + 2 * DESCRIBE_TIMEOUT_NS;
-      network.init(url, request, timeoutNs).onComplete(answer -> onAnswer(first, answer));
+      network.init(url, request, timeoutNs).onComplete(response -> onResponse(first, response));
     }
   }
 
-  private void onAnswer(String first, AsyncResult<InitAnswer> answer) {
-    if (answer.failed()) {
+  private void onResponse(String first, AsyncResult<InitAnswer> response) {
+    if (response.failed()) {
       retry(
           "no response from initial member %s (%s)"
-              .formatted(first, ConnectFailure.reason(answer.cause())),
+              .formatted(first, ConnectFailure.reason(response.cause())),
           this::attempt);
-    } else if (answer.result().hasClusterId()) {
-      awaitServing(answer.result().getClusterId());
-    } else if (answer.result().hasRefusal()) {
-      fail("rejected by initial member %s: %s".formatted(first, answer.result().getRefusal()));
+    } else if (response.result().hasClusterId()) {
+      awaitServing(response.result().getClusterId());
+    } else if (response.result().hasRefusal()) {
+      fail("rejected by initial member %s: %s".formatted(first, response.result().getRefusal()));
     } else {
-      retry(answer.result().getObstacle(), this::attempt);
+      retry(response.result().getObstacle(), this::attempt);
     }
   }
 
   private void awaitServing(long clusterId) {
     describeAll(new TreeMap<>())
         .onSuccess(
-            answers -> {
-              if (answers.values().stream().anyMatch(answer -> serves(answer, clusterId))) {
+            responses -> {
+              if (responses.values().stream().anyMatch(response -> serves(response, clusterId))) {
                 result.complete(clusterId);
               } else {
                 retry(
@@ -167,24 +170,24 @@ public final class ClusterInit {
    * failures}.
    */
   private Future<Map<String, ClusterDescription>> describeAll(Map<String, String> failures) {
-    Map<String, ClusterDescription> answers = new TreeMap<>();
+    Map<String, ClusterDescription> responses = new TreeMap<>();
     List<Future<ClusterDescription>> calls = new ArrayList<>();
-    for (List<String> urls : founders.values()) {
+    for (List<String> urls : initialMembers.values()) {
       for (String url : urls) {
         calls.add(
             network
                 .describe(url, DescribeCluster.getDefaultInstance(), DESCRIBE_TIMEOUT_NS)
                 .andThen(
-                    answer -> {
-                      if (answer.succeeded()) {
-                        answers.put(url, answer.result());
+                    response -> {
+                      if (response.succeeded()) {
+                        responses.put(url, response.result());
                       } else {
-                        failures.put(url, ConnectFailure.reason(answer.cause()));
+                        failures.put(url, ConnectFailure.reason(response.cause()));
                       }
                     }));
       }
     }
-    return Future.join(calls).transform(all -> Future.succeededFuture(answers));
+    return Future.join(calls).transform(all -> Future.succeededFuture(responses));
   }
 
   private void retry(String reason, Runnable step) {
@@ -200,6 +203,6 @@ public final class ClusterInit {
   }
 
   private void fail(String reason) {
-    result.fail(new StartException("init: " + reason));
+    result.fail(new StartupException("init: " + reason));
   }
 }

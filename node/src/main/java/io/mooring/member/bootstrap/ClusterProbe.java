@@ -2,11 +2,11 @@ package io.mooring.member.bootstrap;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ClusterDescription;
-import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.ConnectFailure;
-import io.mooring.net.tls.Tls;
-import io.mooring.peer.NewcomerNetwork;
+import io.mooring.net.tls.TlsSupport;
+import io.mooring.peer.JoiningMemberNetwork;
 import io.vertx.core.Promise;
 import java.net.URI;
 import java.util.Comparator;
@@ -25,7 +25,7 @@ public interface ClusterProbe {
    * @return the description from the member with the highest applied index, or null if none
    *     responds. It comes from the network and is not validated
    */
-  @Nullable Found ask(List<URI> peerUrls);
+  @Nullable RunningCluster query(List<URI> peerUrls);
 
   /**
    * A cluster, as described by one of its members.
@@ -33,16 +33,16 @@ public interface ClusterProbe {
    * @param clusterId unsigned
    * @param members all members, including learners
    */
-  record Found(long clusterId, List<Member> members) {}
+  record RunningCluster(long clusterId, List<Member> members) {}
 
   /** Returns a probe that queries all members concurrently, with a timeout of 2 s. */
-  static ClusterProbe overPeerUrls(VertxLoop caller, Tls tls) {
+  static ClusterProbe overPeerUrls(VertxLoop caller, TlsSupport tls) {
     long timeoutNs = TimeUnit.SECONDS.toNanos(2);
     return peerUrls -> {
       Promise<List<ClusterDescription>> descriptions = caller.promise();
       caller.execute(
           () -> {
-            NewcomerNetwork network = new NewcomerNetwork(caller, tls, timeoutNs);
+            JoiningMemberNetwork network = new JoiningMemberNetwork(caller, tls, timeoutNs);
             network
                 .describeAll(
                     peerUrls.stream().map(URI::toString).toList(),
@@ -51,10 +51,10 @@ public interface ClusterProbe {
                 .andThen(done -> network.close())
                 .onComplete(descriptions);
           });
-      return Futures.await(descriptions.future(), "querying members").stream()
+      return BlockingFutures.await(descriptions.future(), "querying members").stream()
           .filter(each -> each.getMembersCount() > 0)
           .max(Comparator.comparingLong(ClusterDescription::getAppliedIndex))
-          .map(newest -> new Found(newest.getClusterId(), newest.getMembersList()))
+          .map(newest -> new RunningCluster(newest.getClusterId(), newest.getMembersList()))
           .orElse(null);
     };
   }

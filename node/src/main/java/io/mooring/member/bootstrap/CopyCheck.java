@@ -26,7 +26,7 @@ public final class CopyCheck {
   /**
    * Checks a restarting member before it connects to its peers. Blocks.
    *
-   * @throws io.mooring.base.StartException if the directory is a copy; says how to proceed
+   * @throws io.mooring.base.StartupException if the directory is a copy; says how to proceed
    */
   public static void check(
       NodeConfig config, long memberId, DirectoryFile file, SegmentLog log, MvccEngine engine) {
@@ -34,22 +34,22 @@ public final class CopyCheck {
     String movedFrom = config.rules().movedFrom();
     // The engine's member table may be stale, but it lets most startups avoid reading the Raft log.
     Location previous = file.location() != null ? file.location() : stored(engine, memberId);
-    if (previous != null && !CopyDecision.isCopy(previous, file.refusedAsCopy(), now, movedFrom)) {
+    if (previous != null && !CopyDecision.isCopy(previous, file.rejectedAsCopy(), now, movedFrom)) {
       return;
     }
     LogPreview state = LogPreview.of(log, engine, log.commitIndex());
     previous = file.location() != null ? file.location() : listed(state.members(), memberId);
     if (previous == null
-        || state.isAlone(memberId)
-        || !CopyDecision.isCopy(previous, file.refusedAsCopy(), now, movedFrom)) {
+        || state.isOnlyMember(memberId)
+        || !CopyDecision.isCopy(previous, file.rejectedAsCopy(), now, movedFrom)) {
       return;
     }
     String finding =
-        file.refusedAsCopy()
+        file.rejectedAsCopy()
             ? "another member rejected it as a copy of member " + previous.name()
             : "belongs to member %s, but was started as %s"
                 .formatted(describe(previous), describe(now));
-    throw DataDirectory.refuse(config.dataDir(), finding + "; " + remedy(previous.name()));
+    throw DataDirectory.error(config.dataDir(), finding + "; " + remedy(previous.name()));
   }
 
   /**

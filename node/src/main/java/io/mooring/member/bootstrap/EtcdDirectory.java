@@ -29,12 +29,12 @@ public final class EtcdDirectory {
    * Looks for etcd data where this member is about to store its own. Modifies nothing.
    *
    * @param firstStart whether the directory contains no Mooring member yet
-   * @throws io.mooring.base.StartException with the command that converts the data
+   * @throws io.mooring.base.StartupException with the command that converts the data
    */
   public static void check(NodeConfig config, boolean firstStart) {
     Path root = config.dataDir().toAbsolutePath().normalize();
     if (firstStart) {
-      refuseItsData(config);
+      rejectEtcdData(config);
     }
     if (holdsData(root)) {
       LOG.warn("data-dir: {}: ignoring member/snap and member/wal, which contain etcd data", root);
@@ -50,14 +50,14 @@ public final class EtcdDirectory {
   }
 
   /** Throws if the data directory contains etcd data, as {@link #check} does on first startup. */
-  public static void refuseItsData(NodeConfig config) {
+  public static void rejectEtcdData(NodeConfig config) {
     Path root = config.dataDir().toAbsolutePath().normalize();
     if (holdsData(root)) {
-      throw DataDirectory.refuse(
+      throw DataDirectory.error(
           root,
           "contains etcd data. Stop etcd cleanly, then convert the data (using a copy of the same"
               + " db file for every member) with: "
-              + conversion(root, config));
+              + conversionCommand(root, config));
     }
   }
 
@@ -71,7 +71,7 @@ public final class EtcdDirectory {
    * Returns a shell command that converts the data, so that the member starts with the same
    * settings.
    */
-  private static String conversion(Path root, NodeConfig config) {
+  private static String conversionCommand(Path root, NodeConfig config) {
     Path kept = root.resolve("member.etcd");
     List<String> members = new ArrayList<>();
     for (Map.Entry<String, List<String>> member : members(config).entrySet()) {

@@ -33,7 +33,7 @@ public final class ForcedCluster {
 
   private static final Logger LOG = LoggerFactory.getLogger(ForcedCluster.class);
 
-  private static final long PIECE_BYTES = 8L << 20;
+  private static final long BATCH_BYTES = 8L << 20;
 
   private ForcedCluster() {}
 
@@ -55,8 +55,9 @@ public final class ForcedCluster {
       return false;
     }
     long memberId = directory.format().identity().memberId();
-    PreviousStart previous = stored == PreviousStart.UNKNOWN ? trace(log, memberId) : stored;
-    if (ForceDecision.acts(true, previous)) {
+    PreviousStart previous =
+        stored == PreviousStart.UNKNOWN ? inferPreviousStart(log, memberId) : stored;
+    if (ForceDecision.takesEffect(true, previous)) {
       LOG.warn(
           "forcing a new cluster with {} as its only member; force-new-cluster takes effect only"
               + " once, so remove it from the settings",
@@ -68,7 +69,7 @@ public final class ForcedCluster {
     // Don't warn after a single-member restore, where scripts set the flag and it has nothing to
     // do.
     if (stored != PreviousStart.UNKNOWN
-        || !LogPreview.of(log, engine, log.last().index()).isAlone(memberId)) {
+        || !LogPreview.of(log, engine, log.last().index()).isOnlyMember(memberId)) {
       LOG.warn(
           "ignoring force-new-cluster, which may be left over from an earlier recovery; remove it"
               + " from the settings. To turn this member into a single-member cluster, stop it and"
@@ -99,7 +100,8 @@ public final class ForcedCluster {
     directory.record(KnownClusterFile.PEERS, List.of()); // a repair must not bring their state back
     Member alone = Member.newBuilder().setID(memberId).addAllPeerURLs(peerUrls).build();
     FoundCluster forced = FoundCluster.newBuilder().addMembers(alone).setForce(true).build();
-    InitialEntries.force(log, memberId, Command.newBuilder().setFoundCluster(forced).build());
+    InitialEntries.forceNewCluster(
+        log, memberId, Command.newBuilder().setFoundCluster(forced).build());
   }
 
   /**
@@ -108,12 +110,12 @@ public final class ForcedCluster {
    * like every startup, published the member. A log without forced entries therefore proves that
    * the flag was absent, if it is complete or reaches back to a startup.
    */
-  private static PreviousStart trace(SegmentLog log, long memberId) {
+  private static PreviousStart inferPreviousStart(SegmentLog log, long memberId) {
     boolean reachesStart = log.previous().index() == 0;
     try (LogReader reader = log.reader(log.previous().index() + 1)) {
-      for (List<Entry> piece = reader.next(PIECE_BYTES);
+      for (List<Entry> piece = reader.next(BATCH_BYTES);
           !piece.isEmpty();
-          piece = reader.next(PIECE_BYTES)) {
+          piece = reader.next(BATCH_BYTES)) {
         for (Entry entry : piece) {
           byte[] data = CommandEntry.command(entry);
           Command command = data == null ? Command.getDefaultInstance() : CommandCodec.decode(data);

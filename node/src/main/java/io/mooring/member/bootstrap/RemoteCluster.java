@@ -3,17 +3,17 @@ package io.mooring.member.bootstrap;
 import com.google.protobuf.MessageLite;
 import io.mooring.api.error.Code;
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.ClientBuilder;
 import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException;
 import io.mooring.client.Tls;
 import io.mooring.client.internal.Call;
+import io.mooring.client.internal.ClientSettings;
 import io.mooring.client.internal.Endpoint;
 import io.mooring.client.internal.Internals;
 import io.mooring.client.internal.Rpc;
-import io.mooring.client.internal.Settings;
 import io.mooring.client.internal.StatusException;
 import io.mooring.client.internal.Transport;
 import io.mooring.config.ConfigException;
@@ -43,12 +43,12 @@ public final class RemoteCluster implements AutoCloseable {
   private final List<Endpoint> endpoints;
   private final boolean endpointsGiven;
   private final @Nullable ClientTls tls;
-  private final @Nullable AuthenticateRequest login;
+  private final @Nullable AuthenticateRequest authenticateRequest;
   private final MooringClient client;
   private volatile String lastHttpEndpoint = "";
 
   /** The cluster did not respond, or cannot handle the request right now. A retry may succeed. */
-  public static final class UnavailableException extends StartException {
+  public static final class UnavailableException extends StartupException {
     private static final long serialVersionUID = 1L;
 
     public UnavailableException(String message) {
@@ -78,9 +78,9 @@ public final class RemoteCluster implements AutoCloseable {
       Tls trust = Tls.of(tls.context());
       builder.tls(tls.verifies() ? trust : trust.withoutHostnameVerification());
     }
-    logIn(builder, options.get("user"), options.get("password"));
-    Settings settings = Internals.settings(builder);
-    login =
+    setCredentials(builder, options.get("user"), options.get("password"));
+    ClientSettings settings = Internals.settings(builder);
+    authenticateRequest =
         settings.user == null
             ? null
             : AuthenticateRequest.newBuilder()
@@ -130,7 +130,7 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   /** As in etcdctl, the user option is name:password unless a separate password is given. */
-  private static void logIn(
+  private static void setCredentials(
       ClientBuilder builder, @Nullable String user, @Nullable String password) {
     if (user == null) {
       return;
@@ -163,8 +163,8 @@ public final class RemoteCluster implements AutoCloseable {
   /**
    * Returns the request that obtains the user's token for HTTP calls, or null if there is no user.
    */
-  public @Nullable AuthenticateRequest login() {
-    return login;
+  public @Nullable AuthenticateRequest authenticateRequest() {
+    return authenticateRequest;
   }
 
   /** Returns the endpoints' URLs. */
@@ -202,7 +202,7 @@ public final class RemoteCluster implements AutoCloseable {
    * Waits for a future returned by the client.
    *
    * @throws UnavailableException if it fails but a retry may succeed
-   * @throws StartException if the cluster rejects the request permanently
+   * @throws StartupException if the cluster rejects the request permanently
    */
   public <T> T await(CompletableFuture<T> future) {
     try {
@@ -220,32 +220,32 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   /** Returns the exception that {@link #await} throws. May open a connection to diagnose TLS. */
-  public StartException explain(MooringException failure) {
+  public StartupException explain(MooringException failure) {
     return explain(failure, endpoints);
   }
 
   /** Like {@link #explain(MooringException)}, for a call to one specific member. */
-  public StartException explain(MooringException failure, String url) {
+  public StartupException explain(MooringException failure, String url) {
     return explain(failure, List.of(endpoint(url)));
   }
 
-  private StartException explain(MooringException failure, List<Endpoint> called) {
+  private StartupException explain(MooringException failure, List<Endpoint> called) {
     String text = String.valueOf(failure.getMessage());
-    StatusException refusal = StatusException.in(failure);
-    if (refusal != null && refusal.code() == Code.UNIMPLEMENTED.number()) {
-      return new StartException(text);
+    StatusException rejection = StatusException.in(failure);
+    if (rejection != null && rejection.code() == Code.UNIMPLEMENTED.number()) {
+      return new StartupException(text);
     }
     return switch (failure.reason()) {
       case INVALID_REQUEST, COMPACTED, UNAUTHENTICATED, PERMISSION_DENIED, INTERRUPTED ->
-          new StartException(text);
+          new StartupException(text);
       case UNAVAILABLE ->
-          new UnavailableException(refusal == null ? unreachable(failure, text, called) : text);
+          new UnavailableException(rejection == null ? unreachable(failure, text, called) : text);
       default -> new UnavailableException(text);
     };
   }
 
   private String unreachable(MooringException failure, String text, List<Endpoint> called) {
-    if (wasCutOff(failure)) {
+    if (failedAfterConnect(failure)) {
       return diagnose(called, text);
     }
     return endpointsGiven
@@ -254,7 +254,7 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   /** Whether the connection was accepted and then failed, as happens when TLS is misconfigured. */
-  private static boolean wasCutOff(Throwable failure) {
+  private static boolean failedAfterConnect(Throwable failure) {
     Throwable root = failure;
     while (root.getCause() != null) {
       root = root.getCause();

@@ -3,7 +3,7 @@ package io.mooring.member.bootstrap;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.backup.DatabaseLoader;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
 import io.mooring.log.SegmentLog;
 import io.mooring.machine.cluster.MemberTable;
@@ -21,7 +21,7 @@ public final class RestoreCheck {
    * Rejects a member that was restored as a single-member cluster and has not run since, if its
    * settings list other members.
    *
-   * @throws StartException says how to proceed
+   * @throws StartupException says how to proceed
    */
   public static void check(NodeConfig config, SegmentLog log, MvccEngine engine) {
     NodeConfig.Cluster cluster = config.cluster();
@@ -37,7 +37,7 @@ public final class RestoreCheck {
     }
     try (Snapshot snapshot = engine.snapshot()) {
       if (MemberTable.restore(snapshot).list().size() == 1) {
-        throw new StartException(
+        throw new StartupException(
             ("data-dir: %s was restored as a single-member cluster, but the settings list other"
                     + " members. Move its member subdirectory elsewhere and restore again with this"
                     + " member's settings: mooring snapshot restore BACKUP --config-file FILE, or"

@@ -1,6 +1,6 @@
 package io.mooring.member.bootstrap;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
 import io.mooring.net.dial.SrvResolver;
 import java.io.IOException;
@@ -42,7 +42,7 @@ public final class SrvDiscovery {
   /**
    * Returns the settings with the members found in DNS, or unchanged if discovery-srv is not set.
    *
-   * @throws StartException if there are no records, or none matches this member
+   * @throws StartupException if there are no records, or none matches this member
    */
   public NodeConfig resolve(NodeConfig config) {
     NodeConfig.Srv srv = config.cluster().srv();
@@ -55,20 +55,20 @@ public final class SrvDiscovery {
     found.addAll(lookUp("https", "_etcd-server-ssl" + suffix + "._tcp." + srv.domain(), failures));
     found.addAll(lookUp("http", "_etcd-server" + suffix + "._tcp." + srv.domain(), failures));
     if (found.isEmpty() && !failures.isEmpty()) {
-      throw new StartException("discovery-srv: " + String.join("; ", failures));
+      throw new StartupException("discovery-srv: " + String.join("; ", failures));
     }
     // As in etcd, one service is enough, because some DNS servers return an error for an unknown
     // name.
     failures.forEach(failure -> LOG.warn("discovery-srv: {}", failure));
     if (found.isEmpty()) {
-      throw refuse(
+      throw configError(
           srv, "no DNS SRV records found for _etcd-server-ssl" + suffix + "._tcp or _etcd-server");
     }
     Map<String, List<URI>> members = new LinkedHashMap<>();
     int others = 0;
     List<URI> own = found.stream().filter(url -> isAdvertised(url, config)).toList();
     if (own.isEmpty()) {
-      throw refuse(
+      throw configError(
           srv,
           "none of the SRV records (%s) matches initial-advertise-peer-urls (%s)"
               .formatted(found, config.urls().advertisePeer()));
@@ -113,7 +113,7 @@ public final class SrvDiscovery {
     return urls;
   }
 
-  private static StartException refuse(NodeConfig.Srv srv, String rule) {
-    return new StartException("discovery-srv: \"" + srv.domain() + "\": " + rule);
+  private static StartupException configError(NodeConfig.Srv srv, String rule) {
+    return new StartupException("discovery-srv: \"" + srv.domain() + "\": " + rule);
   }
 }

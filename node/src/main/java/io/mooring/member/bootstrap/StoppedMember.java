@@ -9,9 +9,9 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.FileStore;
 import io.mooring.base.Resources;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
-import io.mooring.damage.Damage;
+import io.mooring.damage.Corruption;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
@@ -19,7 +19,7 @@ import io.mooring.log.ReadOnlyFileStore;
 import io.mooring.log.RealFileStore;
 import io.mooring.log.SegmentLog;
 import io.mooring.member.datadir.ConfiguredEngine;
-import io.mooring.member.datadir.DamageMark;
+import io.mooring.member.datadir.CorruptionMarker;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.DataFile;
 import io.mooring.member.datadir.DirectoryFile;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * The data directory of a stopped member, for {@code mooring recover} and {@code mooring verify}.
  * Opening it verifies the store. It uses the engine and log directory that it already has,
  * regardless of the settings; {@code wal-dir} matters only if the log has moved. The directory
- * stays locked until {@link #close}. Only {@link #recover} and {@link #clearRefutedMark} modify
+ * stays locked until {@link #close}. Only {@link #recover} and {@link #clearDisprovedMarker} modify
  * files. Not thread-safe; all methods block.
  */
 public final class StoppedMember implements AutoCloseable {
@@ -91,7 +91,8 @@ public final class StoppedMember implements AutoCloseable {
     FileStore logFiles = new ReadOnlyFileStore(directory.log());
     try {
       SegmentLog.checkOwner(logFiles, logConfig);
-      Path store = directory.engines().liveOnceSettled(SegmentLog.beginning(logFiles, logConfig));
+      Path store =
+          directory.engines().liveAfterRecovery(SegmentLog.lastRestartPoint(logFiles, logConfig));
       try (MvccEngine engine = openEngine(configured, store)) {
         if (purpose
             == Purpose.VERIFY) { // also read the segments that only a lagging member would need
@@ -116,7 +117,7 @@ public final class StoppedMember implements AutoCloseable {
   /**
    * Locks and reads the configured data directory.
    *
-   * @throws StartException if it is in use, corrupt or empty
+   * @throws StartupException if it is in use, corrupt or empty
    */
   public static StoppedMember open(NodeConfig config) {
     return open(config, Purpose.RECOVER);
@@ -131,7 +132,7 @@ public final class StoppedMember implements AutoCloseable {
     Path root = config.dataDir().toAbsolutePath().normalize();
     FormatFile stored = MemberFolder.format(root);
     if (stored == null) {
-      throw DataDirectory.refuse(
+      throw DataDirectory.error(
           root,
           "contains no member data, so there is nothing to "
               + purpose.name().toLowerCase(Locale.ROOT));
@@ -143,7 +144,7 @@ public final class StoppedMember implements AutoCloseable {
       return new StoppedMember(config, engine, directory, purpose);
     } catch (IOException | LogException | EngineException e) {
       try (directory) {
-        throw DataDirectory.refuse(root, e.getMessage() + advice(e));
+        throw DataDirectory.error(root, e.getMessage() + advice(e));
       }
     } catch (RuntimeException e) {
       directory.close();
@@ -152,7 +153,7 @@ public final class StoppedMember implements AutoCloseable {
   }
 
   private static String advice(Exception failure) {
-    return Damage.provenBy(failure) == null
+    return Corruption.provenBy(failure) == null
         ? ""
         : ". The member is corrupted, and nothing was changed; see docs/reference/damage.md";
   }
@@ -161,15 +162,15 @@ public final class StoppedMember implements AutoCloseable {
    * Removes a corruption marker that the successful verification has disproved, and returns whether
    * there was one.
    *
-   * @throws StartException if the marker is of a kind that verification cannot disprove
+   * @throws StartupException if the marker is of a kind that verification cannot disprove
    */
-  public boolean clearRefutedMark() {
-    DamageMark mark = directory.format().mark();
+  public boolean clearDisprovedMarker() {
+    CorruptionMarker mark = directory.format().corruptionMarker();
     if (mark == null) {
       return false;
     }
-    if (mark.damage().kind() != Damage.Kind.STORE) {
-      throw DataDirectory.refuse(
+    if (mark.corruption().kind() != Corruption.Kind.STORE) {
+      throw DataDirectory.error(
           directory.root(),
           "its files passed verification, but it remains "
               + mark.describe()
@@ -177,10 +178,10 @@ public final class StoppedMember implements AutoCloseable {
     }
     checkUser(directory.root());
     try {
-      directory.clearMark();
+      directory.clearCorruptionMarker();
       return true;
     } catch (IOException e) {
-      throw DataDirectory.refuse(directory.root(), e);
+      throw DataDirectory.error(directory.root(), e);
     }
   }
 
@@ -192,7 +193,7 @@ public final class StoppedMember implements AutoCloseable {
   /**
    * Durably turns the member into a single-member cluster.
    *
-   * @throws StartException if the directory cannot be written
+   * @throws StartupException if the directory cannot be written
    */
   public void recover() {
     Path root = directory.root();
@@ -203,7 +204,7 @@ public final class StoppedMember implements AutoCloseable {
       directory.beginRecovery();
       LogConfig logConfig = logConfig();
       FileStore logFiles = new RealFileStore(directory.log());
-      directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
+      directory.engines().recover(SegmentLog.lastRestartPoint(logFiles, logConfig));
       SegmentLog log = SegmentLog.open(logFiles, logConfig, files, appliedIndex);
       try {
         force(log);
@@ -211,13 +212,13 @@ public final class StoppedMember implements AutoCloseable {
         log.close(false);
       }
     } catch (IOException | LogException e) {
-      throw DataDirectory.refuse(root, String.valueOf(e.getMessage()));
+      throw DataDirectory.error(root, String.valueOf(e.getMessage()));
     }
   }
 
   private void force(SegmentLog log) throws IOException {
     if (!log.last().equals(survivor.last)) { // it ran between the read lock and the write lock
-      throw DataDirectory.refuse(
+      throw DataDirectory.error(
           directory.root(), "the member was running a moment ago; retry the command");
     }
     DirectoryFile file = directory.directories();
@@ -227,7 +228,8 @@ public final class StoppedMember implements AutoCloseable {
     Location location = file.location() != null ? file.location() : CopyCheck.location(config);
     ForcedCluster.force(directory, log, survivor.others, location.peerUrls());
     checkNoFailure();
-    directory.clearMark(); // must be last: only now can forgotten votes no longer matter
+    directory
+        .clearCorruptionMarker(); // must be last: only now can forgotten votes no longer matter
   }
 
   @Override
@@ -243,13 +245,13 @@ public final class StoppedMember implements AutoCloseable {
     try {
       if (CurrentProcess.userId() == FileModes.ROOT
           && FileModes.ownerId(member) != FileModes.ROOT) {
-        throw DataDirectory.refuse(
+        throw DataDirectory.error(
             root,
             "run the command as the directory's owner, %s, not as root"
                 .formatted(Files.getOwner(member)));
       }
     } catch (IOException e) {
-      throw DataDirectory.refuse(root, e);
+      throw DataDirectory.error(root, e);
     }
   }
 
@@ -271,7 +273,7 @@ public final class StoppedMember implements AutoCloseable {
 
   private Survivor describe(Purpose purpose, EntryId last, LogPreview state) throws IOException {
     if (last.index() == 0 && purpose == Purpose.RECOVER) {
-      throw DataDirectory.refuse(
+      throw DataDirectory.error(
           directory.root(),
           "this member joined a cluster but never received its data; use another member's data"
               + " directory or a backup");

@@ -1,7 +1,7 @@
 package io.mooring.member.bootstrap;
 
 import io.mooring.base.MemberUrl;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.client.Get;
 import io.mooring.client.KeyValue;
 import io.mooring.config.NodeConfig;
@@ -61,7 +61,7 @@ public final class TokenDiscovery {
    * Returns the settings with the registered members, or unchanged if there is no discovery token.
    *
    * @param aborted whether to stop waiting for the other members
-   * @throws StartException if the cluster size is not set, or the cluster is already full
+   * @throws StartupException if the cluster size is not set, or the cluster is already full
    */
   public static NodeConfig resolve(NodeConfig config, BooleanSupplier aborted) {
     Discovery discovery = config.cluster().discovery();
@@ -92,7 +92,7 @@ public final class TokenDiscovery {
   private Map<String, List<URI>> waitForAll() {
     int size = size();
     List<KeyValue> members = members();
-    if (!isIn(members)) {
+    if (!containsSelf(members)) {
       if (members.size() >= size) {
         throw full(size);
       }
@@ -110,7 +110,7 @@ public final class TokenDiscovery {
       members = members();
     }
     List<KeyValue> first = members.subList(0, size);
-    if (!isIn(first)) {
+    if (!containsSelf(first)) {
       throw full(size);
     }
     return parse(first);
@@ -119,7 +119,7 @@ public final class TokenDiscovery {
   private void pause(long ms) {
     for (long left = ms; left > 0; left -= POLL_MS) {
       if (aborted.getAsBoolean()) {
-        throw new StartException("discovery: stopped before all members had registered");
+        throw new StartupException("discovery: stopped before all members had registered");
       }
       connection.pause(POLL_MS);
     }
@@ -128,11 +128,12 @@ public final class TokenDiscovery {
   private int size() {
     Optional<KeyValue> row = connection.await(connection.client().get(prefix + "_config/size"));
     if (row.isEmpty()) {
-      throw new StartException("discovery: size key not found: set " + ROOT + "TOKEN/_config/size");
+      throw new StartupException(
+          "discovery: size key not found: set " + ROOT + "TOKEN/_config/size");
     }
     String value = row.get().value().toString().strip();
     if (!value.matches("[1-9][0-9]{0,3}")) {
-      throw new StartException("discovery: size key is bad: \"" + value + "\" is not a number");
+      throw new StartupException("discovery: size key is bad: \"" + value + "\" is not a number");
     }
     return Integer.parseInt(value);
   }
@@ -143,7 +144,7 @@ public final class TokenDiscovery {
     return connection.await(connection.client().execute(rows)).keyValues();
   }
 
-  private boolean isIn(List<KeyValue> members) {
+  private boolean containsSelf(List<KeyValue> members) {
     return members.stream().anyMatch(row -> row.key().toString().equals(ownKey));
   }
 
@@ -162,14 +163,14 @@ public final class TokenDiscovery {
         int equals = part.indexOf('=');
         URI url = equals <= 0 ? null : url(part.substring(equals + 1));
         if (url == null) {
-          throw new StartException("discovery: invalid peer URL: \"" + value + "\"");
+          throw new StartupException("discovery: invalid peer URL: \"" + value + "\"");
         }
         member.computeIfAbsent(part.substring(0, equals), name -> new ArrayList<>()).add(url);
       }
       member.forEach(
           (name, urls) -> {
             if (members.put(name, List.copyOf(urls)) != null) {
-              throw new StartException("discovery: two members have the name \"" + name + "\"");
+              throw new StartupException("discovery: two members have the name \"" + name + "\"");
             }
           });
     }
@@ -179,14 +180,14 @@ public final class TokenDiscovery {
   private static @Nullable URI url(String text) {
     try {
       URI url = URI.create(text);
-      return MemberUrl.fault(url) == null ? url : null;
+      return MemberUrl.validationError(url) == null ? url : null;
     } catch (IllegalArgumentException e) {
       return null;
     }
   }
 
-  private static StartException full(int size) {
-    return new StartException(
+  private static StartupException full(int size) {
+    return new StartupException(
         "discovery: cluster is full: " + size + " other members have registered before this one");
   }
 }

@@ -2,7 +2,7 @@ package io.mooring.member.control;
 
 import io.mooring.api.internalpb.Command;
 import io.mooring.config.EmbeddedSettings;
-import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ControlledMember implements AutoCloseable {
 
-  private final Conditions conditions;
+  private final SimulatedConditions conditions;
   private final EmbeddedMember member;
 
   /** Run on shutdown to complete pending calls, such as {@link #advance}. */
@@ -81,7 +81,7 @@ public final class ControlledMember implements AutoCloseable {
                     "the member has been permanently removed from the cluster"));
           }
         };
-    this.conditions = new Conditions(tag);
+    this.conditions = new SimulatedConditions(tag);
     this.member =
         new EmbeddedMember(
             EmbeddedMember.settings(flags),
@@ -92,7 +92,7 @@ public final class ControlledMember implements AutoCloseable {
 
   /** Returns the tag of the member that owns the calling thread, or null if none does. */
   public static @Nullable Object currentTag() {
-    return Conditions.currentTag();
+    return SimulatedConditions.currentTag();
   }
 
   /** See {@link EmbeddedMember#start}. */
@@ -219,7 +219,7 @@ public final class ControlledMember implements AutoCloseable {
    * Stops sending to the given members, and resumes sending to all others. A partition requires
    * this call on both sides. A snapshot transfer that is in progress continues.
    */
-  public void cut(Set<Long> memberIds) {
+  public void partitionFrom(Set<Long> memberIds) {
     conditions.cut(memberIds);
     awaitEventLoops();
   }
@@ -335,7 +335,7 @@ public final class ControlledMember implements AutoCloseable {
             task.run();
           });
     }
-    Futures.await(Future.all(begun), "waiting for the member's threads");
+    BlockingFutures.await(Future.all(begun), "waiting for the member's threads");
   }
 
   public MemberCore core() {

@@ -6,8 +6,8 @@ import io.mooring.api.os.CurrentProcess;
 import io.mooring.api.os.FileModes;
 import io.mooring.api.os.FileOps;
 import io.mooring.base.IoReason;
-import io.mooring.base.StartException;
-import io.mooring.damage.Damage;
+import io.mooring.base.StartupException;
+import io.mooring.damage.Corruption;
 import io.mooring.membership.CopyDecision.Location;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -91,7 +91,7 @@ public final class DataDirectory implements AutoCloseable {
     this.readOnly = true;
     FormatFile stored = MemberFolder.format(root);
     if (stored == null) {
-      throw refuse(root, "contains no member data");
+      throw error(root, "contains no member data");
     }
     stored.checkReadableBy(wanted, root);
     checkEngine();
@@ -101,16 +101,16 @@ public final class DataDirectory implements AutoCloseable {
 
   /**
    * Opens an existing member's directory without modifying it, and locks out running members.
-   * {@link #clearMark} is the only write method that the caller may use.
+   * {@link #clearCorruptionMarker} is the only write method that the caller may use.
    *
    * @param walDir where to look for the Raft log if {@code member/log} doesn't lead to one
-   * @throws StartException names the path and the remedy
+   * @throws StartupException names the path and the remedy
    */
   public static DataDirectory openReadOnly(Path path, FormatFile wanted, @Nullable Path walDir) {
     Path root = path.toAbsolutePath().normalize();
     try {
       DirectoryLock shared =
-          DirectoryLock.share(root, DataFile.LOCK.path(), rule -> refuse(root, rule));
+          DirectoryLock.acquireShared(root, DataFile.LOCK.path(), rule -> error(root, rule));
       LogDirectory log = new LogDirectory(root, walDir);
       try {
         return new DataDirectory(root, shared, log, wanted);
@@ -121,7 +121,7 @@ public final class DataDirectory implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      throw refuse(root, e);
+      throw error(root, e);
     }
   }
 
@@ -130,7 +130,7 @@ public final class DataDirectory implements AutoCloseable {
    *
    * @param wanted the format to write on first startup; on a restart, its engine must match the
    *     stored one
-   * @throws StartException names the path and the remedy
+   * @throws StartupException names the path and the remedy
    */
   public static DataDirectory open(Path path, FormatFile wanted) {
     return open(path, wanted, null);
@@ -143,7 +143,7 @@ public final class DataDirectory implements AutoCloseable {
    *     stored one
    * @param walDir the Raft log's location; see {@link LogDirectory}. Null leaves the log where it
    *     is, which on first startup is inside the data directory
-   * @throws StartException names the path and the remedy
+   * @throws StartupException names the path and the remedy
    */
   public static DataDirectory open(Path path, FormatFile wanted, @Nullable Path walDir) {
     return open(path, wanted, walDir, Syncs.ON);
@@ -155,7 +155,7 @@ public final class DataDirectory implements AutoCloseable {
     Path root = path.toAbsolutePath().normalize();
     try {
       createOrCheck(root);
-      DirectoryLock lock = DirectoryLock.take(root);
+      DirectoryLock lock = DirectoryLock.acquire(root);
       LogDirectory log = new LogDirectory(root, walDir);
       try {
         return new DataDirectory(root, lock, log, wanted, syncs);
@@ -166,7 +166,7 @@ public final class DataDirectory implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      throw refuse(root, e);
+      throw error(root, e);
     }
   }
 
@@ -252,21 +252,23 @@ public final class DataDirectory implements AutoCloseable {
 
   /**
    * Makes the next engine generation live, and records its engine. The generation must be complete
-   * and durable. Renaming member/FORMAT is the commit point; {@link #seal} updates the copy.
+   * and durable. Renaming member/FORMAT is the commit point; {@link #completeStartup} updates the
+   * copy.
    */
   public void switchEngine(ConfiguredEngine engine) throws IOException {
-    FormatFile converted = engine.format(format.identity()).withMark(format.mark());
+    FormatFile converted =
+        engine.format(format.identity()).withCorruptionMarker(format.corruptionMarker());
     engines.announceConversion(converted.engine());
     converted.write(DataFile.FORMAT.in(root), syncs);
     format = converted;
-    engines.adopt();
+    engines.switchToNext();
   }
 
   /**
    * Completes a startup whose Raft log and engine match the format. After a first startup, both are
    * required to exist from then on.
    */
-  public void seal() {
+  public void completeStartup() {
     try {
       logDirectory.recordOwner(syncs);
       if (fresh) {
@@ -276,14 +278,15 @@ public final class DataDirectory implements AutoCloseable {
       completeFormatFiles();
       Files.deleteIfExists(DataFile.FIRST_START.in(root));
     } catch (IOException e) {
-      throw refuse(root, e);
+      throw error(root, e);
     }
   }
 
   /**
-   * Begins a recovery by recording this directory as the Raft log's owner, as {@link #seal} does.
+   * Begins a recovery by recording this directory as the Raft log's owner, as {@link
+   * #completeStartup} does.
    *
-   * @throws StartException if the log may belong to another directory
+   * @throws StartupException if the log may belong to another directory
    */
   public void beginRecovery() throws IOException {
     logDirectory.checkRecoverable();
@@ -297,17 +300,18 @@ public final class DataDirectory implements AutoCloseable {
    * @return false if there is no member to mark, because the directory is closed or its first
    *     startup has not completed
    */
-  public boolean mark(Damage damage, long nowUnixMs) throws IOException {
+  public boolean markCorrupt(Corruption corruption, long nowUnixMs) throws IOException {
     Path file = DataFile.FORMAT.in(root);
     if (closed || (fresh && !Files.exists(file))) {
       return false;
     }
-    DamageMark before = format.mark();
-    if (before != null && !damage.isGraverThan(before.damage())) {
+    CorruptionMarker before = format.corruptionMarker();
+    if (before != null && !corruption.isMoreSevereThan(before.corruption())) {
       return true;
     }
     FormatFile marked =
-        format.withMark(new DamageMark(damage, before == null ? nowUnixMs : before.foundUnixMs()));
+        format.withCorruptionMarker(
+            new CorruptionMarker(corruption, before == null ? nowUnixMs : before.foundUnixMs()));
     try {
       marked.write(file, syncs);
     } catch (IOException noSpace) {
@@ -319,9 +323,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Removes the corruption marker, if there is one. Blocks. */
-  public void clearMark() throws IOException {
-    if (format.mark() != null) {
-      FormatFile sound = format.withMark(null);
+  public void clearCorruptionMarker() throws IOException {
+    if (format.corruptionMarker() != null) {
+      FormatFile sound = format.withCorruptionMarker(null);
       sound.write(DataFile.FORMAT.in(root), syncs);
       format = sound;
       completeFormatFiles();
@@ -329,8 +333,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Returns the file that records a state hash mismatch. */
-  public DisputeFile dispute() {
-    return new DisputeFile(root, syncs);
+  public HashMismatchFile hashMismatchFile() {
+    return new HashMismatchFile(root, syncs);
   }
 
   /** Returns the records that repairs have left in this directory. */
@@ -381,7 +385,7 @@ public final class DataDirectory implements AutoCloseable {
             mode.get());
       }
     } catch (IOException e) {
-      throw refuse(root, e);
+      throw error(root, e);
     }
   }
 
@@ -391,10 +395,10 @@ public final class DataDirectory implements AutoCloseable {
     try (lock) {
       logDirectory.close();
     } catch (IOException e) {
-      throw refuse(root, e);
+      throw error(root, e);
     }
     if (!readOnly) {
-      Ownership.restoreAfterRun(root, log);
+      FileOwnership.restoreAfterRun(root, log);
     }
   }
 
@@ -409,7 +413,7 @@ public final class DataDirectory implements AutoCloseable {
     if (!Files.exists(root)) {
       Files.createDirectories(root, FileModes.privateDirectory());
     } else if (!Files.exists(DataFile.FORMAT_COPY.in(root))) {
-      checkNothingPlanted(root);
+      checkEntryOwners(root);
     }
   }
 
@@ -418,7 +422,7 @@ public final class DataDirectory implements AutoCloseable {
    * by creating an entry with one of our names. Root and the directory's owner are exempt, since
    * they have access anyway.
    */
-  private static void checkNothingPlanted(Path root) throws IOException {
+  private static void checkEntryOwners(Path root) throws IOException {
     if (!FileModes.isWritableByOthers(root)) {
       return;
     }
@@ -429,7 +433,7 @@ public final class DataDirectory implements AutoCloseable {
         if (owner != FileModes.ROOT
             && owner != FileModes.ownerId(root)
             && owner != CurrentProcess.userId()) {
-          throw refuse(
+          throw error(
               root,
               "is writable by other users, and %s in it is owned by user %s; chown or remove it"
                   .formatted(name, owner));
@@ -446,7 +450,7 @@ public final class DataDirectory implements AutoCloseable {
 
   static void checkNoRestore(Path root) {
     if (Files.exists(DataFile.MEMBER.in(DataFile.RESTORING.in(root)))) {
-      throw refuse(
+      throw error(
           root,
           "a restore did not complete; run it again, or remove "
               + DataFile.RESTORING.path()
@@ -527,17 +531,17 @@ public final class DataDirectory implements AutoCloseable {
         : fault.getClass().getSimpleName();
   }
 
-  public static StartException refuse(Path root, String rule) {
-    return new StartException("data-dir: " + root + ": " + rule);
+  public static StartupException error(Path root, String rule) {
+    return new StartupException("data-dir: " + root + ": " + rule);
   }
 
-  public static StartException refuse(Path root, IOException cause) {
-    return refuse(root, reason(cause));
+  public static StartupException error(Path root, IOException cause) {
+    return error(root, reason(cause));
   }
 
   /** Returns the error for a member that has lost some of its files. */
-  static StartException incomplete(Path root, String missing) {
-    return refuse(
+  static StartupException incomplete(Path root, String missing) {
+    return error(
         root,
         missing
             + " is missing, but this member has been in use; restore it, or replace the member");

@@ -35,21 +35,21 @@ import org.jspecify.annotations.Nullable;
  * @param joining whether the member joined automatically and has never requested promotion. It has
  *     then promised nothing, and may start over if the leader removes it
  * @param location the name and peer URLs at the previous startup or restore; null if not recorded
- * @param refusedAsCopy whether a peer rejected that startup in favor of the original
+ * @param rejectedAsCopy whether a peer rejected that startup in favor of the original
  */
 public record DirectoryFile(
     DirectoryIds ids,
     boolean joining,
     @Nullable Location location,
     PreviousStart previousStart,
-    boolean refusedAsCopy) {
+    boolean rejectedAsCopy) {
 
   private static final String OWN = "own";
   private static final String JOINING = "joining";
   private static final String NAME = "name";
   private static final String PEER_URL = "peer-url";
   private static final String FORCE = "force-new-cluster";
-  private static final String REFUSED = "refused-as-copy";
+  private static final String REJECTED = "refused-as-copy";
   private static final String MEMBER = "member-";
   private static final String CHECKSUM = "checksum";
 
@@ -60,12 +60,12 @@ public record DirectoryFile(
 
   /** Returns a copy with different IDs. */
   public DirectoryFile withIds(DirectoryIds changed) {
-    return new DirectoryFile(changed, joining, location, previousStart, refusedAsCopy);
+    return new DirectoryFile(changed, joining, location, previousStart, rejectedAsCopy);
   }
 
   /** Returns a copy for a member that may now vote. */
   public DirectoryFile joined() {
-    return new DirectoryFile(ids, false, location, previousStart, refusedAsCopy);
+    return new DirectoryFile(ids, false, location, previousStart, rejectedAsCopy);
   }
 
   /** Returns a copy that records a restore, or a startup that has passed its checks. */
@@ -74,7 +74,7 @@ public record DirectoryFile(
   }
 
   /** Returns this file updated to record that a peer rejected the directory as a copy. */
-  public DirectoryFile refused() {
+  public DirectoryFile withRejectedAsCopy() {
     return new DirectoryFile(ids, joining, location, previousStart, true);
   }
 
@@ -87,7 +87,7 @@ public record DirectoryFile(
   /**
    * Reads a data directory's file, or returns null if there is none.
    *
-   * @throws io.mooring.base.StartException if it is corrupt
+   * @throws io.mooring.base.StartupException if it is corrupt
    */
   static @Nullable DirectoryFile read(Path root) throws IOException {
     if (!Files.exists(DataFile.DIRECTORIES.in(root))) {
@@ -97,7 +97,7 @@ public record DirectoryFile(
     String text = file.text();
     String body = text.substring(0, Math.max(0, text.lastIndexOf(CHECKSUM + "=")));
     if (!text.equals(body + CHECKSUM + "=" + checksum(body) + "\n")) {
-      throw DataDirectory.refuse(
+      throw DataDirectory.error(
           root, DataFile.DIRECTORIES.path() + " is corrupted; restore it, or replace the member");
     }
     DirectoryIds.Builder ids = DirectoryIds.newBuilder();
@@ -105,7 +105,7 @@ public record DirectoryFile(
     String name = null;
     List<String> peerUrls = new ArrayList<>();
     PreviousStart previousStart = PreviousStart.UNKNOWN;
-    boolean refusedAsCopy = false;
+    boolean rejectedAsCopy = false;
     for (StateFile.Line line : file.lines()) {
       String key = line.key();
       String value = line.value();
@@ -115,7 +115,7 @@ public record DirectoryFile(
         case NAME -> name = URLDecoder.decode(value, StandardCharsets.UTF_8);
         case PEER_URL -> peerUrls.add(URLDecoder.decode(value, StandardCharsets.UTF_8));
         case FORCE -> previousStart = PreviousStart.of(Boolean.parseBoolean(value));
-        case REFUSED -> refusedAsCopy = Boolean.parseBoolean(value);
+        case REJECTED -> rejectedAsCopy = Boolean.parseBoolean(value);
         default -> {
           if (key.startsWith(MEMBER)) {
             ids.putServed(parseId(key.substring(MEMBER.length())), parseId(value));
@@ -124,7 +124,7 @@ public record DirectoryFile(
       }
     }
     Location location = name == null ? null : new Location(name, peerUrls);
-    return new DirectoryFile(ids.build(), joining, location, previousStart, refusedAsCopy);
+    return new DirectoryFile(ids.build(), joining, location, previousStart, rejectedAsCopy);
   }
 
   /** Writes the file atomically. */
@@ -142,8 +142,8 @@ public record DirectoryFile(
     if (previousStart != PreviousStart.UNKNOWN) {
       file.add(FORCE, previousStart == PreviousStart.WITH_FLAG);
     }
-    if (refusedAsCopy) {
-      file.add(REFUSED, true);
+    if (rejectedAsCopy) {
+      file.add(REJECTED, true);
     }
     new TreeMap<>(ids.getServedMap())
         .forEach((member, id) -> file.add(MEMBER + Long.toHexString(member), Long.toHexString(id)));

@@ -1,7 +1,7 @@
 package io.mooring.member.datadir;
 
 import io.mooring.api.os.FileModes;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -37,20 +37,21 @@ final class DirectoryLock implements Closeable {
   /**
    * Locks an existing data directory.
    *
-   * @throws StartException if it is in use
+   * @throws StartupException if it is in use
    */
-  static DirectoryLock take(Path root) throws IOException {
-    return take(root, DataFile.LOCK.path(), rule -> DataDirectory.refuse(root, rule));
+  static DirectoryLock acquire(Path root) throws IOException {
+    return acquire(root, DataFile.LOCK.path(), rule -> DataDirectory.error(root, rule));
   }
 
   /**
    * Locks an existing directory, using the named lock file inside it.
    *
-   * @param refusal creates the exception to throw if the directory is in use
+   * @param rejection creates the exception to throw if the directory is in use
    */
-  static DirectoryLock take(Path directory, String name, Function<String, StartException> refusal)
+  static DirectoryLock acquire(
+      Path directory, String name, Function<String, StartupException> rejection)
       throws IOException {
-    return lock(directory, name, false, refusal);
+    return lock(directory, name, false, rejection);
   }
 
   /**
@@ -58,23 +59,25 @@ final class DirectoryLock implements Closeable {
    *
    * @return null if there is no lock file, in which case no process holds the lock
    */
-  static @Nullable DirectoryLock share(
-      Path directory, String name, Function<String, StartException> refusal) throws IOException {
-    return Files.exists(directory.resolve(name)) ? lock(directory, name, true, refusal) : null;
+  static @Nullable DirectoryLock acquireShared(
+      Path directory, String name, Function<String, StartupException> rejection)
+      throws IOException {
+    return Files.exists(directory.resolve(name)) ? lock(directory, name, true, rejection) : null;
   }
 
   private static DirectoryLock lock(
-      Path directory, String name, boolean shared, Function<String, StartException> refusal)
+      Path directory, String name, boolean shared, Function<String, StartupException> rejection)
       throws IOException {
     Path file = directory.toRealPath().resolve(name);
     Object claim = new Object();
     if (HELD.putIfAbsent(file, claim) != null) {
-      throw refusal.apply("in use by another member in this process, which has locked its " + name);
+      throw rejection.apply(
+          "in use by another member in this process, which has locked its " + name);
     }
     try {
       FileChannel channel = tryLock(file, shared);
       if (channel == null) {
-        throw refusal.apply("in use by another process, which has locked its " + name);
+        throw rejection.apply("in use by another process, which has locked its " + name);
       }
       return new DirectoryLock(file, claim, channel);
     } catch (IOException | RuntimeException e) {

@@ -54,13 +54,13 @@ public final class EmptyDirectory implements AutoCloseable {
   /**
    * Locks a directory whose first startup has not completed, creating it if necessary.
    *
-   * @throws io.mooring.base.StartException names the path and the remedy
+   * @throws io.mooring.base.StartupException names the path and the remedy
    */
   public static EmptyDirectory open(Path path, @Nullable Path walDir, Syncs syncs) {
     Path root = path.toAbsolutePath().normalize();
     try {
       DataDirectory.createOrCheck(root);
-      DirectoryLock lock = DirectoryLock.take(root);
+      DirectoryLock lock = DirectoryLock.acquire(root);
       try {
         return new EmptyDirectory(root, lock, walDir, syncs);
       } catch (IOException | RuntimeException e) {
@@ -68,7 +68,7 @@ public final class EmptyDirectory implements AutoCloseable {
         throw e;
       }
     } catch (IOException e) {
-      throw DataDirectory.refuse(root, e);
+      throw DataDirectory.error(root, e);
     }
   }
 
@@ -78,7 +78,7 @@ public final class EmptyDirectory implements AutoCloseable {
   }
 
   /** Assigns the directory a new ID. */
-  public void renew() {
+  public void assignNewId() {
     store(DirectoryFile.random());
   }
 
@@ -88,12 +88,12 @@ public final class EmptyDirectory implements AutoCloseable {
   }
 
   /** See {@link KnownClusterFile#MET}. */
-  public KnownCluster metCluster() {
+  public KnownCluster seenCluster() {
     return KnownClusterFile.MET.read(root);
   }
 
   /** Records the cluster that the member has seen, replacing any other. Calls must not overlap. */
-  public void storeMetCluster(KnownCluster met) throws IOException {
+  public void storeSeenCluster(KnownCluster met) throws IOException {
     KnownClusterFile.MET.write(root, met, syncs);
   }
 
@@ -102,7 +102,7 @@ public final class EmptyDirectory implements AutoCloseable {
       changed.write(root, syncs);
       file = changed;
     } catch (IOException e) {
-      throw DataDirectory.refuse(root, e);
+      throw DataDirectory.error(root, e);
     }
   }
 
@@ -111,7 +111,7 @@ public final class EmptyDirectory implements AutoCloseable {
     try {
       lock.close();
     } catch (IOException e) {
-      throw DataDirectory.refuse(root, e);
+      throw DataDirectory.error(root, e);
     }
   }
 }

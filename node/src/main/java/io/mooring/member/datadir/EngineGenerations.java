@@ -65,7 +65,7 @@ public final class EngineGenerations implements EngineDirectories {
    *
    * @param condition the condition that commits it, as written in INSTALL
    */
-  private record Announced(String name, String condition) {}
+  private record PendingInstall(String name, String condition) {}
 
   public EngineGenerations(Path root) {
     this(root, Syncs.ON);
@@ -114,7 +114,7 @@ public final class EngineGenerations implements EngineDirectories {
   public String current() throws IOException {
     String name = Files.readString(DataFile.CURRENT.in(root)).strip();
     if (!NAME.matcher(name).matches()) {
-      throw DataDirectory.refuse(root, "member/CURRENT does not name an engine generation");
+      throw DataDirectory.error(root, "member/CURRENT does not name an engine generation");
     }
     return name;
   }
@@ -126,20 +126,20 @@ public final class EngineGenerations implements EngineDirectories {
    * @param logBeginning the entry after which the Raft log starts, if a snapshot has replaced the
    *     log
    */
-  public void settle(EntryId logBeginning) throws IOException {
+  public void recover(EntryId logBeginning) throws IOException {
     inheritedIndex = readInherited();
-    Announced announced = announced();
+    PendingInstall announced = pendingInstall();
     if (announced != null) {
       if (isCommitted(announced, logBeginning)) {
         if (!Files.isDirectory(member.resolve(announced.name))) {
-          throw DataDirectory.refuse(
+          throw DataDirectory.error(
               root,
               "member/"
                   + announced.name
                   + " is missing, but it has already replaced the previous store");
         }
         LOG.info("completing the installation of {} ({})", announced.name, announced.condition);
-        adopt();
+        switchToNext();
       } else {
         Files.delete(DataFile.INSTALL.in(root));
         sync.run(member);
@@ -155,16 +155,16 @@ public final class EngineGenerations implements EngineDirectories {
   }
 
   /**
-   * Returns the generation that would be live after {@link #settle}, without modifying anything.
+   * Returns the generation that would be live after {@link #recover}, without modifying anything.
    */
-  public Path liveOnceSettled(EntryId logBeginning) throws IOException {
-    Announced announced = announced();
+  public Path liveAfterRecovery(EntryId logBeginning) throws IOException {
+    PendingInstall announced = pendingInstall();
     return announced != null && isCommitted(announced, logBeginning)
         ? member.resolve(announced.name)
         : live();
   }
 
-  private boolean isCommitted(Announced announced, EntryId logBeginning) {
+  private boolean isCommitted(PendingInstall announced, EntryId logBeginning) {
     FormatFile format = FormatFile.readIfValid(root, DataFile.FORMAT.path());
     return announced.condition.equals(logBeginsAfter(logBeginning))
         || (format != null && announced.condition.equals(formatNames(format.engine())));
@@ -200,7 +200,7 @@ public final class EngineGenerations implements EngineDirectories {
   }
 
   @Override
-  public void announce(EntryId last) throws IOException {
+  public void markComplete(EntryId last) throws IOException {
     inheritedIndex = last.index();
     write(DataFile.INHERITED, last.index() + "\n");
     announceNext(logBeginsAfter(last));
@@ -236,7 +236,7 @@ public final class EngineGenerations implements EngineDirectories {
 
   /** A copy is a conversion to the engine that FORMAT already names. */
   @Override
-  public void announceCopy() throws IOException {
+  public void markCopyComplete() throws IOException {
     FormatFile format = FormatFile.readIfValid(root, DataFile.FORMAT.path());
     if (format == null) {
       throw new IOException(DataFile.FORMAT.in(root) + " is missing or corrupted");
@@ -256,8 +256,8 @@ public final class EngineGenerations implements EngineDirectories {
   }
 
   @Override
-  public void adopt() throws IOException {
-    Announced announced = announced();
+  public void switchToNext() throws IOException {
+    PendingInstall announced = pendingInstall();
     if (announced == null) {
       throw new IOException("no engine was announced");
     }
@@ -283,16 +283,16 @@ public final class EngineGenerations implements EngineDirectories {
     }
   }
 
-  private @Nullable Announced announced() throws IOException {
+  private @Nullable PendingInstall pendingInstall() throws IOException {
     Path file = DataFile.INSTALL.in(root);
     if (!Files.exists(file)) {
       return null;
     }
     Matcher line = ANNOUNCED.matcher(Files.readString(file));
     if (!line.matches()) {
-      throw DataDirectory.refuse(root, "member/INSTALL is corrupted");
+      throw DataDirectory.error(root, "member/INSTALL is corrupted");
     }
-    return new Announced(line.group(1), line.group(2));
+    return new PendingInstall(line.group(1), line.group(2));
   }
 
   private List<String> names() throws IOException {

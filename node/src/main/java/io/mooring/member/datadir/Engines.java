@@ -1,7 +1,7 @@
 package io.mooring.member.datadir;
 
 import io.mooring.api.storage.EngineProvider;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.ConfigException;
 import io.mooring.config.NodeConfig;
 import java.net.URISyntaxException;
@@ -28,7 +28,7 @@ public final class Engines {
     try {
       ServiceLoader.load(EngineProvider.class, Engines.class.getClassLoader()).forEach(this::add);
     } catch (ServiceConfigurationError | LinkageError e) {
-      throw new StartException(
+      throw new StartupException(
           "storage-engine: failed to load an engine from the class path: " + describe(e), e);
     }
     added.forEach(this::add);
@@ -37,7 +37,7 @@ public final class Engines {
   private void add(EngineProvider provider) {
     EngineProvider other = byName.putIfAbsent(provider.name(), provider);
     if (other != null) {
-      throw new StartException(
+      throw new StartupException(
           "%s: the engine name %s is already used by %s"
               .formatted(origin(provider.getClass()), provider.name(), origin(other.getClass())));
     }
@@ -46,7 +46,7 @@ public final class Engines {
   /**
    * Finds all engines.
    *
-   * @throws StartException if one cannot be loaded, or two have the same name
+   * @throws StartupException if one cannot be loaded, or two have the same name
    */
   public static Engines find() {
     return new Engines(plugins);
@@ -57,7 +57,7 @@ public final class Engines {
    * owns the process; an embedding application puts its engines on the class path.
    *
    * @return all engines
-   * @throws StartException if a name is already taken, in which case nothing is added
+   * @throws StartupException if a name is already taken, in which case nothing is added
    */
   public static Engines plugIn(List<EngineProvider> providers) {
     Engines all = new Engines(providers);
@@ -74,7 +74,7 @@ public final class Engines {
   public EngineProvider provider(String name) {
     EngineProvider provider = byName.get(name);
     if (provider == null) {
-      throw new StartException(
+      throw new StartupException(
           ("storage-engine: %s: no such engine is installed (available: %s); add its jar to the"
                   + " plugins directory or the class path")
               .formatted(name, String.join(", ", names())));
@@ -103,12 +103,12 @@ public final class Engines {
    * Returns the source engine for a conversion. It gets only the options that are prefixed with its
    * name and a dot, because the others are meant for the target engine.
    *
-   * @throws StartException if it is not installed
+   * @throws StartupException if it is not installed
    */
-  public ConfiguredEngine configureFormer(String name, NodeConfig config) {
+  public ConfiguredEngine configureConversionSource(String name, NodeConfig config) {
     EngineProvider provider = byName.get(name);
     if (provider == null) {
-      throw new StartException(
+      throw new StartupException(
           ("storage-engine: converting the store to %s requires its current engine, %s, which is"
                   + " not installed; add its jar to the plugins directory or the class path until"
                   + " the conversion is done")
@@ -149,6 +149,6 @@ public final class Engines {
   public ConfiguredEngine configureStored(String name, NodeConfig config) {
     return MemberFolder.engine(config).equals(name)
         ? configure(config)
-        : configureFormer(name, config);
+        : configureConversionSource(name, config);
   }
 }

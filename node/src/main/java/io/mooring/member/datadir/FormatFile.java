@@ -1,6 +1,6 @@
 package io.mooring.member.datadir;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.base.Version;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param engineFormat the version of the engine's files
  * @param identity the cluster and member IDs
  * @param writtenBy the Mooring release that created the directory or converted its store
- * @param mark null unless the member is marked as corrupt
+ * @param corruptionMarker null unless the member is marked as corrupt
  */
 public record FormatFile(
     int format,
@@ -35,14 +35,14 @@ public record FormatFile(
     int engineFormat,
     Identity identity,
     String writtenBy,
-    @Nullable DamageMark mark) {
+    @Nullable CorruptionMarker corruptionMarker) {
 
   /** The layout version that this release writes. */
   static final int FORMAT = 1;
 
   /**
-   * The same layout with a {@link DamageMark}. Releases that would ignore the marker reject this
-   * version.
+   * The same layout with a {@link CorruptionMarker}. Releases that would ignore the marker reject
+   * this version.
    */
   private static final int MARKED_FORMAT = 2;
 
@@ -54,7 +54,7 @@ public record FormatFile(
   }
 
   /** Returns a copy with a different corruption marker, or with none. */
-  FormatFile withMark(@Nullable DamageMark changed) {
+  FormatFile withCorruptionMarker(@Nullable CorruptionMarker changed) {
     return new FormatFile(
         changed == null ? FORMAT : MARKED_FORMAT,
         engine,
@@ -66,14 +66,14 @@ public record FormatFile(
 
   /** Whether the layout is newer than this release supports. */
   boolean isNewer() {
-    return format > FORMAT && mark == null;
+    return format > FORMAT && corruptionMarker == null;
   }
 
   /** Reads a file, or returns null if it is missing, corrupt or belongs to another program. */
   static @Nullable FormatFile readIfValid(Path root, String name) {
     try {
       return Files.isRegularFile(root.resolve(name)) ? read(root, name) : null;
-    } catch (IOException | StartException e) {
+    } catch (IOException | StartupException e) {
       return null;
     }
   }
@@ -81,17 +81,17 @@ public record FormatFile(
   /**
    * Reads {@link DataFile#FORMAT} or {@link DataFile#FORMAT_COPY}.
    *
-   * @throws StartException if the file is invalid; describes the problem
+   * @throws StartupException if the file is invalid; describes the problem
    */
   static FormatFile read(Path root, String name) throws IOException {
     Path file = root.resolve(name);
     if (Files.size(file) > MAX_BYTES) {
-      throw DataDirectory.refuse(root, name + " is not a Mooring file");
+      throw DataDirectory.error(root, name + " is not a Mooring file");
     }
     // Earlier releases wrote numbers with their locale's digits, all of which parseInt accepts.
     Map<String, String> values = StateFile.read(file).values();
     if (!"mooring".equals(values.get("product"))) {
-      throw DataDirectory.refuse(root, name + " is not a Mooring file");
+      throw DataDirectory.error(root, name + " is not a Mooring file");
     }
     try {
       int format = Integer.parseInt(required(values, "format"));
@@ -103,29 +103,29 @@ public record FormatFile(
               Long.parseUnsignedLong(required(values, "cluster-id"), 16),
               Long.parseUnsignedLong(required(values, "member-id"), 16)),
           values.getOrDefault("written-by", "unknown"),
-          format == MARKED_FORMAT ? DamageMark.parse(values) : null);
+          format == MARKED_FORMAT ? CorruptionMarker.parse(values) : null);
     } catch (IllegalArgumentException e) {
-      throw DataDirectory.refuse(root, name + " is corrupted: " + e.getMessage());
+      throw DataDirectory.error(root, name + " is corrupted: " + e.getMessage());
     }
   }
 
   /** Rejects a directory that has a different engine or a newer format. */
   public void checkReadableBy(FormatFile wanted, Path root) {
     if (isNewer()) {
-      throw DataDirectory.refuse(
+      throw DataDirectory.error(
           root,
           ("format %s was written by Mooring %s; this is Mooring %s, which supports up to format"
                   + " %s")
               .formatted(format, writtenBy, wanted.writtenBy, wanted.format));
     }
     if (!engine.equals(wanted.engine)) { // another process converted it after FORMAT was read
-      throw DataDirectory.refuse(
+      throw DataDirectory.error(
           root,
           "written by engine %s, but this process is configured for %s; try again"
               .formatted(engine, wanted.engine));
     }
     if (engineFormat > wanted.engineFormat) {
-      throw DataDirectory.refuse(
+      throw DataDirectory.error(
           root,
           ("%s format %s was written by Mooring %s; this is Mooring %s, which supports up to format"
                   + " %s")
@@ -148,8 +148,8 @@ public record FormatFile(
             .add("cluster-id", Long.toHexString(identity.clusterId()))
             .add("member-id", Long.toHexString(identity.memberId()))
             .add("written-by", writtenBy);
-    if (mark != null) {
-      mark.addTo(file);
+    if (corruptionMarker != null) {
+      corruptionMarker.addTo(file);
     }
     return file.bytes();
   }

@@ -39,7 +39,7 @@ public enum KnownClusterFile {
   /**
    * Reads a data directory's file. If there is none, the returned cluster ID is 0.
    *
-   * @throws io.mooring.base.StartException if the file is unreadable or corrupt
+   * @throws io.mooring.base.StartupException if the file is unreadable or corrupt
    */
   public KnownCluster read(Path root) {
     if (!Files.exists(root.resolve(file))) {
@@ -49,13 +49,13 @@ public enum KnownClusterFile {
     try {
       lines = StateFile.read(root.resolve(file)).lines();
     } catch (IOException e) {
-      throw DataDirectory.refuse(root, e);
+      throw DataDirectory.error(root, e);
     }
     if (lines.isEmpty()
         || !lines.get(0).key().equals(CLUSTER)
         || !lines.get(0).value().matches("[0-9a-f]{1,16}")
         || !lines.stream().skip(1).allMatch(line -> line.key().equals(PEER_URL))) {
-      throw DataDirectory.refuse(root, file + " is corrupted; restore or delete it");
+      throw DataDirectory.error(root, file + " is corrupted; restore or delete it");
     }
     return KnownCluster.newBuilder()
         .setClusterId(Long.parseUnsignedLong(lines.get(0).value(), 16))

@@ -3,7 +3,7 @@ package io.mooring.member.datadir;
 import io.mooring.api.os.FileModes;
 import io.mooring.api.os.FileOps;
 import io.mooring.base.IoReason;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
 import io.mooring.log.RealFileStore;
@@ -69,10 +69,10 @@ public final class LogDirectory implements Closeable {
   /** Rejects a {@code wal-dir} that a new member cannot use. */
   public static void checkUnused(Path walDir) throws IOException {
     if (Files.exists(walDir) && !Files.isDirectory(walDir)) {
-      throw refuse(walDir, "is not a directory");
+      throw walDirError(walDir, "is not a directory");
     }
     if (holdsLog(walDir)) {
-      throw refuse(
+      throw walDirError(
           walDir,
           "contains the Raft log of a different or earlier member; restore that member's data"
               + " directory, or remove the log (*.seg and CLEAN) to start as a new member");
@@ -99,7 +99,7 @@ public final class LogDirectory implements Closeable {
 
   /** Locates an existing member's log, and moves or links it to {@code wal-dir}. */
   Path open(Identity owner) throws IOException {
-    refuseIfCopy(entry); // check this first, because the other errors advise moving the log files
+    rejectIfCopy(entry); // check this first, because the other errors advise moving the log files
     if (walDir != null && !isLinked(walDir) && (holdsLog(walDir) || holdsLog(entry))) {
       checkOwner(walDir, owner);
       moveOrLink(walDir);
@@ -107,28 +107,30 @@ public final class LogDirectory implements Closeable {
     checkPresent();
     claimIfOutside();
     removeMoved();
-    return place();
+    return location();
   }
 
   /** Locates an existing member's log and locks out writers, without modifying anything. */
   Path openReadOnly(Identity owner) throws IOException {
-    refuseIfCopy(entry);
-    Path place;
+    rejectIfCopy(entry);
+    Path logDir;
     if (walDir != null && !holdsLog(entry) && holdsLog(walDir)) { // moved since the last startup
       checkOwner(walDir, owner);
-      refuseIfCopy(walDir);
-      place = walDir.toRealPath();
+      rejectIfCopy(walDir);
+      logDir = walDir.toRealPath();
     } else {
       checkPresent();
-      place = place();
+      logDir = location();
     }
-    if (isOutside(place)) {
-      lock = DirectoryLock.share(place, SegmentLog.LOCK_FILE, rule -> refuse(place, rule));
+    if (isOutside(logDir)) {
+      lock =
+          DirectoryLock.acquireShared(
+              logDir, SegmentLog.LOCK_FILE, rule -> walDirError(logDir, rule));
     }
-    return place;
+    return logDir;
   }
 
-  private Path place() throws IOException {
+  private Path location() throws IOException {
     return Files.isSymbolicLink(entry) ? entry.toRealPath() : entry;
   }
 
@@ -149,8 +151,8 @@ public final class LogDirectory implements Closeable {
    */
   void checkRecoverable() throws IOException {
     LogOwner recorded = isOutside(entry) ? LogOwner.read(entry) : null;
-    if (recorded != null && recorded.mayExclude(LogOwner.of(root, entry))) {
-      throw refuseCopy(recorded, entry);
+    if (recorded != null && recorded.mayConflictWith(LogOwner.of(root, entry))) {
+      throw copyError(recorded, entry);
     }
   }
 
@@ -177,9 +179,9 @@ public final class LogDirectory implements Closeable {
   }
 
   /** Whether a directory exists and would not be included in a copy of the data directory. */
-  private boolean isOutside(Path place) throws IOException {
-    return Files.isDirectory(place)
-        && !place.toRealPath().equals(DataFile.LOG.in(root.toRealPath()));
+  private boolean isOutside(Path logDir) throws IOException {
+    return Files.isDirectory(logDir)
+        && !logDir.toRealPath().equals(DataFile.LOG.in(root.toRealPath()));
   }
 
   private void claimIfOutside() throws IOException {
@@ -188,23 +190,23 @@ public final class LogDirectory implements Closeable {
     }
   }
 
-  private void claim(Path place) throws IOException {
+  private void claim(Path logDir) throws IOException {
     if (lock == null) {
-      refuseIfCopy(place);
-      lock = DirectoryLock.take(place, SegmentLog.LOCK_FILE, rule -> refuse(place, rule));
+      rejectIfCopy(logDir);
+      lock = DirectoryLock.acquire(logDir, SegmentLog.LOCK_FILE, rule -> walDirError(logDir, rule));
     }
   }
 
-  private void refuseIfCopy(Path place) throws IOException {
-    LogOwner recorded = isOutside(place) && holdsLog(place) ? LogOwner.read(place) : null;
-    if (recorded != null && recorded.excludes(LogOwner.of(root, place))) {
-      throw refuseCopy(recorded, place);
+  private void rejectIfCopy(Path logDir) throws IOException {
+    LogOwner recorded = isOutside(logDir) && holdsLog(logDir) ? LogOwner.read(logDir) : null;
+    if (recorded != null && recorded.conflictsWith(LogOwner.of(root, logDir))) {
+      throw copyError(recorded, logDir);
     }
   }
 
-  private StartException refuseCopy(LogOwner recorded, Path place) throws IOException {
-    Path log = place.toRealPath();
-    return DataDirectory.refuse(
+  private StartupException copyError(LogOwner recorded, Path logDir) throws IOException {
+    Path log = logDir.toRealPath();
+    return DataDirectory.error(
         root,
         ("is a copy: the Raft log in %s belongs to the data directory last started as %s. To make a"
                 + " complete copy, stop that member, copy its data directory with cp -aL (which"
@@ -236,27 +238,27 @@ public final class LogDirectory implements Closeable {
     }
   }
 
-  private StartException missing(String part) throws IOException {
+  private StartupException missing(String part) throws IOException {
     if (!Files.isSymbolicLink(entry)) {
       return DataDirectory.incomplete(root, part);
     }
     String where = " (in " + Files.readSymbolicLink(entry) + ")";
-    return new StartException(
+    return new StartupException(
         DataDirectory.incomplete(root, part + where).getMessage()
             + ". If the Raft log was moved, set wal-dir (MOORING_WAL_DIR) to its new location");
   }
 
-  private boolean isLinked(Path place) throws IOException {
-    return Files.exists(place) && Files.exists(entry) && Files.isSameFile(place, entry);
+  private boolean isLinked(Path logDir) throws IOException {
+    return Files.exists(logDir) && Files.exists(entry) && Files.isSameFile(logDir, entry);
   }
 
-  private static void checkOwner(Path place, Identity owner) throws IOException {
-    if (holdsLog(place)) {
+  private static void checkOwner(Path logDir, Identity owner) throws IOException {
+    if (holdsLog(logDir)) {
       try {
         SegmentLog.checkOwner(
-            new RealFileStore(place), LogConfig.of(owner.clusterId(), owner.memberId(), () -> 0));
+            new RealFileStore(logDir), LogConfig.of(owner.clusterId(), owner.memberId(), () -> 0));
       } catch (LogException e) {
-        throw refuse(place, String.valueOf(e.getMessage()));
+        throw walDirError(logDir, String.valueOf(e.getMessage()));
       }
     }
   }
@@ -264,67 +266,68 @@ public final class LogDirectory implements Closeable {
   /**
    * Crash-safe: after a crash at any step, the next startup finds the complete log and continues.
    */
-  private void moveOrLink(Path place) throws IOException {
-    if (place.startsWith(entry)) {
-      throw refuse(place, "must not be inside " + entry);
+  private void moveOrLink(Path logDir) throws IOException {
+    if (logDir.startsWith(entry)) {
+      throw walDirError(logDir, "must not be inside " + entry);
     }
     Path member = DataFile.MEMBER.in(root);
-    if (!FileOps.canLinkIn(member)) {
-      throw refuse(place, "needs a symbolic link, which Windows allows only in Developer Mode");
+    if (!FileOps.canCreateSymlinksIn(member)) {
+      throw walDirError(
+          logDir, "needs a symbolic link, which Windows allows only in Developer Mode");
     }
     boolean moves = holdsLog(entry);
-    refuseIfCopy(place);
+    rejectIfCopy(logDir);
     if (moves) {
-      checkMovable(place);
+      checkMovable(logDir);
     }
-    createPrivate(place);
-    claim(place);
-    DataDirectory.syncParents(place);
+    createPrivate(logDir);
+    claim(logDir);
+    DataDirectory.syncParents(logDir);
     if (moves) {
-      LOG.info("wal-dir: moving the Raft log from {} to {}", entry, place);
-      copyTo(place);
+      LOG.info("wal-dir: moving the Raft log from {} to {}", entry, logDir);
+      copyTo(logDir);
     }
     if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
       FileOps.rename(entry, moved());
     } else {
       Files.deleteIfExists(entry);
     }
-    Files.createSymbolicLink(entry, place);
+    Files.createSymbolicLink(entry, logDir);
     FileOps.syncDirectory(member);
     removeMoved();
   }
 
-  private void checkMovable(Path place) throws IOException {
+  private void checkMovable(Path logDir) throws IOException {
     Path present = entry.toRealPath();
     boolean copy = true;
-    for (String name : files(place)) {
+    for (String name : files(logDir)) {
       Path original = entry.resolve(name);
-      copy &= Files.exists(original) && Files.mismatch(original, place.resolve(name)) < 0;
+      copy &= Files.exists(original) && Files.mismatch(original, logDir.resolve(name)) < 0;
     }
     if (!copy) {
-      throw refuse(
-          place,
+      throw walDirError(
+          logDir,
           "contains a Raft log, but this member's log is in %s; remove whichever is out of date"
               .formatted(present));
     }
     if (Files.isSymbolicLink(entry)) {
-      throw refuse(
-          place,
+      throw walDirError(
+          logDir,
           "this member's Raft log is in %s; move its files here, or copy them and remove %s"
               .formatted(present, entry));
     }
   }
 
-  private void copyTo(Path place) throws IOException {
-    Path copying = place.resolve(COPYING);
+  private void copyTo(Path logDir) throws IOException {
+    Path copying = logDir.resolve(COPYING);
     for (String name : files(entry)) {
       Files.copy(entry.resolve(name), copying, StandardCopyOption.REPLACE_EXISTING);
       try (FileChannel file = FileChannel.open(copying, StandardOpenOption.WRITE)) {
         file.force(true);
       }
-      FileOps.rename(copying, place.resolve(name));
+      FileOps.rename(copying, logDir.resolve(name));
     }
-    FileOps.syncDirectory(place);
+    FileOps.syncDirectory(logDir);
   }
 
   private Path moved() {
@@ -374,7 +377,7 @@ public final class LogDirectory implements Closeable {
     }
   }
 
-  private static StartException refuse(Path walDir, String rule) {
-    return new StartException("wal-dir: " + walDir + ": " + rule);
+  private static StartupException walDirError(Path walDir, String rule) {
+    return new StartupException("wal-dir: " + walDir + ": " + rule);
   }
 }

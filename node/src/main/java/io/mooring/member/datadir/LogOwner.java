@@ -62,7 +62,7 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
           .add(key + "-device", device);
     }
 
-    private boolean hasNumbersOf(Directory now) {
+    private boolean hasSameInode(Directory now) {
       return inode == now.inode && (device == UNKNOWN || device == now.device);
     }
   }
@@ -89,7 +89,7 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
           Directory.parse(lines, "data-dir"),
           Directory.parse(lines, "log-dir"),
           Long.parseLong(lines.getOrDefault("lock-changed-ns", "0")));
-    } catch (IllegalArgumentException | FileSystemNotFoundException damaged) {
+    } catch (IllegalArgumentException | FileSystemNotFoundException corrupt) {
       return null;
     }
   }
@@ -104,12 +104,12 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
   }
 
   /** Whether the recorded data directory is not the claimant's, and still links to the log. */
-  boolean excludes(LogOwner claimant) throws IOException {
+  boolean conflictsWith(LogOwner claimant) throws IOException {
     try {
       return Files.isSameFile(DataFile.LOG.in(dataDir.path), claimant.logDir.path)
           && !Files.isSameFile(dataDir.path, claimant.dataDir.path);
     } catch (AccessDeniedException outOfSight) {
-      return mayExclude(claimant); // the original may belong to another user, or be gone
+      return mayConflictWith(claimant); // the original may belong to another user, or be gone
     } catch (FileSystemException gone) {
       return false;
     }
@@ -119,14 +119,14 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
    * Whether the data directory was copied while the log stayed in place. It was either moved to
    * another disk, or is a copy whose original is not visible, for example from another container.
    */
-  boolean mayExclude(LogOwner claimant) {
+  boolean mayConflictWith(LogOwner claimant) {
     boolean logStayed =
-        logDir.path.equals(claimant.logDir.path) && logDir.hasNumbersOf(claimant.logDir);
+        logDir.path.equals(claimant.logDir.path) && logDir.hasSameInode(claimant.logDir);
     if (!logStayed) {
       return false;
     }
     if (!dataDir.path.equals(claimant.dataDir.path)) {
-      return !dataDir.hasNumbersOf(claimant.dataDir);
+      return !dataDir.hasSameInode(claimant.dataDir);
     }
     boolean logRestored = lockChangedNs != UNKNOWN && lockChangedNs != claimant.lockChangedNs;
     // Ignore the device here, because a reboot may assign the same disk a different number.

@@ -26,14 +26,14 @@ public final class MemberFolder {
   /**
    * Returns the format of a data directory's member, or null if no first startup has completed.
    *
-   * @throws io.mooring.base.StartException if there is data in an unknown format
+   * @throws io.mooring.base.StartupException if there is data in an unknown format
    */
   public static @Nullable FormatFile format(Path path) {
     Path root = path.toAbsolutePath().normalize();
     try {
       return read(root);
     } catch (IOException e) {
-      throw DataDirectory.refuse(root, e);
+      throw DataDirectory.error(root, e);
     }
   }
 
@@ -50,7 +50,7 @@ public final class MemberFolder {
     }
     Path member = DataFile.MEMBER.in(root);
     if (Files.isSymbolicLink(member) && !Files.exists(member)) {
-      throw DataDirectory.refuse(
+      throw DataDirectory.error(
           root, "member is a link to " + Files.readSymbolicLink(member) + ", which is missing");
     }
     if (Files.exists(DataFile.FORMAT.in(root))) {
@@ -66,7 +66,7 @@ public final class MemberFolder {
       return FormatFile.read(
           root, DataFile.FORMAT_COPY.path()); // throws, describing the corruption
     }
-    throw DataDirectory.refuse(
+    throw DataDirectory.error(
         root,
         "FORMAT is missing, but the member subdirectory contains data; copy FORMAT from the"
             + " original data directory, or remove the subdirectory to start as a new member");

@@ -20,10 +20,10 @@ public final class OfflineDirectory {
    */
   public static void remove(Path root) throws IOException {
     if (Files.isSymbolicLink(root)) {
-      throw DataDirectory.refuse(root, "is a symbolic link; remove it");
+      throw DataDirectory.error(root, "is a symbolic link; remove it");
     }
     if (Files.exists(root)) {
-      FileOps.deleteTree(root, DirectoryLock.take(root));
+      FileOps.deleteTree(root, DirectoryLock.acquire(root));
     }
   }
 
@@ -33,7 +33,7 @@ public final class OfflineDirectory {
    * @param from must not be open, and must be on the same file system as {@code root}
    */
   public static void moveMember(Path from, Path root) throws IOException {
-    DirectoryLock held = DirectoryLock.take(root);
+    DirectoryLock held = DirectoryLock.acquire(root);
     try {
       FileOps.rename(DataFile.MEMBER.in(from), DataFile.MEMBER.in(root));
       FileOps.syncDirectory(root);
@@ -50,7 +50,7 @@ public final class OfflineDirectory {
    */
   public static void discardMember(Path root) {
     try {
-      DirectoryLock held = DirectoryLock.take(root);
+      DirectoryLock held = DirectoryLock.acquire(root);
       try {
         // From here on, a crash leaves what looks like a first startup that was killed.
         Syncs.ON.replace(DataFile.FIRST_START.in(root), new byte[0]);
@@ -71,7 +71,7 @@ public final class OfflineDirectory {
         held.close();
       }
     } catch (IOException e) {
-      throw DataDirectory.refuse(root, e);
+      throw DataDirectory.error(root, e);
     }
   }
 

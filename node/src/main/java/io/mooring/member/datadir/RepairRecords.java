@@ -2,7 +2,7 @@ package io.mooring.member.datadir;
 
 import io.mooring.api.os.FileModes;
 import io.mooring.api.os.FileOps;
-import io.mooring.damage.Damage;
+import io.mooring.damage.Corruption;
 import io.mooring.damage.RepairDecision;
 import io.mooring.log.SegmentLog;
 import java.io.IOException;
@@ -31,7 +31,7 @@ import java.util.List;
 public final class RepairRecords {
 
   private static final String OUTVOTED = DataFile.OUTVOTED.fileName();
-  private static final String DAMAGED = DataFile.DAMAGED.fileName();
+  private static final String CORRUPT = DataFile.DAMAGED.fileName();
 
   private final DataDirectory directory;
   private final Path member;
@@ -44,10 +44,10 @@ public final class RepairRecords {
   }
 
   /** Returns when the last repaired corruption was detected, or 0 if there was none. */
-  public long lastDamageUnixMs() {
+  public long lastCorruptionUnixMs() {
     try {
       return Long.parseLong(Files.readString(DataFile.REPAIRED.in(directory.root())).strip());
-    } catch (IOException | NumberFormatException absentOrDamaged) {
+    } catch (IOException | NumberFormatException absentOrCorrupt) {
       return 0;
     }
   }
@@ -55,13 +55,13 @@ public final class RepairRecords {
   /**
    * Whether a different corruption was repaired recently. Retrying the same repair doesn't count.
    */
-  public boolean isRecurrence(DamageMark mark) {
-    long sinceMs = Math.abs(mark.foundUnixMs() - lastDamageUnixMs());
-    return sinceMs != 0 && sinceMs < RepairDecision.PROBATION_MS;
+  public boolean isRecurrence(CorruptionMarker mark) {
+    long sinceMs = Math.abs(mark.foundUnixMs() - lastCorruptionUnixMs());
+    return sinceMs != 0 && sinceMs < RepairDecision.RECURRENCE_WINDOW_MS;
   }
 
   /** Records a repair. Called before its marker is removed. */
-  public void repaired(DamageMark mark) throws IOException {
+  public void recordRepair(CorruptionMarker mark) throws IOException {
     syncs.replace(
         DataFile.REPAIRED.in(directory.root()),
         (mark.foundUnixMs() + "\n").getBytes(StandardCharsets.UTF_8));
@@ -70,11 +70,12 @@ public final class RepairRecords {
   /**
    * Preserves the member's store and log, unless an earlier startup already has, and returns where.
    */
-  public Path keep(DamageMark mark) throws IOException {
-    Damage damage = mark.damage();
+  public Path preserve(CorruptionMarker mark) throws IOException {
+    Corruption corruption = mark.corruption();
     Path kept =
         member.resolve(
-            (damage.kind() == Damage.Kind.OUTVOTED ? OUTVOTED : DAMAGED) + mark.foundUnixMs());
+            (corruption.kind() == Corruption.Kind.OUTVOTED ? OUTVOTED : CORRUPT)
+                + mark.foundUnixMs());
     if (Files.exists(kept)) {
       return kept;
     }
@@ -93,10 +94,10 @@ public final class RepairRecords {
         List.of(engines.current(), DataFile.CURRENT.fileName(), DataFile.DIRECTORIES.fileName())) {
       link(member.resolve(name), copy.resolve(name));
     }
-    Damage forGood = new Damage(Damage.Kind.CONTRADICTED, damage.finding());
+    Corruption forGood = new Corruption(Corruption.Kind.CONTRADICTED, corruption.finding());
     directory
         .format()
-        .withMark(new DamageMark(forGood, mark.foundUnixMs()))
+        .withCorruptionMarker(new CorruptionMarker(forGood, mark.foundUnixMs()))
         .write(DataFile.FORMAT.in(partial), syncs);
     syncs.directory(partial);
     FileOps.rename(partial, kept);
@@ -105,13 +106,13 @@ public final class RepairRecords {
   }
 
   /** Returns the diverged stores that are waiting for an operator. */
-  public List<Path> outvotedStores() throws IOException {
+  public List<Path> divergedStores() throws IOException {
     return kept(OUTVOTED);
   }
 
   /** Deletes the preserved files of a member that has replaced itself. */
-  public void deleteDamaged() throws IOException {
-    for (Path kept : kept(DAMAGED)) {
+  public void deleteCorrupt() throws IOException {
+    for (Path kept : kept(CORRUPT)) {
       FileOps.deleteTree(kept);
     }
   }

@@ -2,9 +2,9 @@ package io.mooring.member.listeners;
 
 import io.mooring.base.MemberUrl;
 import io.mooring.base.ParseFailure;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.eventloop.VertxLoop;
-import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsSupport;
 import io.mooring.peer.ResetCodes;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -44,17 +44,17 @@ public final class InternalListeners {
    *
    * @param loop runs the handler
    * @param tls used for {@code https} URLs
-   * @return fails with a {@link StartException} that names the URL if one cannot be bound
+   * @return fails with a {@link StartupException} that names the URL if one cannot be bound
    */
   public static Future<InternalListeners> start(
-      VertxLoop loop, List<URI> urls, Tls tls, Handler<HttpServerRequest> handler) {
+      VertxLoop loop, List<URI> urls, TlsSupport tls, Handler<HttpServerRequest> handler) {
     return start(loop, urls, tls, IDLE_SECONDS, handler);
   }
 
   public static Future<InternalListeners> start(
       VertxLoop loop,
       List<URI> urls,
-      Tls tls,
+      TlsSupport tls,
       int idleSeconds,
       Handler<HttpServerRequest> handler) {
     List<Future<HttpServer>> listening =
@@ -64,7 +64,11 @@ public final class InternalListeners {
   }
 
   private static Future<HttpServer> listen(
-      VertxLoop loop, URI url, Tls tls, int idleSeconds, Handler<HttpServerRequest> handler) {
+      VertxLoop loop,
+      URI url,
+      TlsSupport tls,
+      int idleSeconds,
+      Handler<HttpServerRequest> handler) {
     HttpServerOptions options =
         new HttpServerOptions()
             .setMaxHeaderSize(MAX_HEADER_BYTES)
@@ -95,7 +99,7 @@ public final class InternalListeners {
         .recover(
             cause ->
                 Future.failedFuture(
-                    new StartException(url + ": cannot listen: " + cause.getMessage())));
+                    new StartupException(url + ": cannot listen: " + cause.getMessage())));
   }
 
   /** Returns the bound ports, in the order of the URLs. */

@@ -1,7 +1,7 @@
 package io.mooring.member.listeners;
 
 import io.mooring.base.MemberUrl;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.NodeConfig.Urls;
 import io.netty.util.NetUtil;
@@ -77,7 +77,7 @@ public final class ListenAddresses {
    * Checks that every listen address can be bound. If another process binds one before this member
    * does, startup fails later with the same message.
    *
-   * @throws StartException names the flag and the address
+   * @throws StartupException names the flag and the address
    */
   public static void checkFree(NodeConfig config) {
     Urls urls = config.urls();
@@ -103,7 +103,7 @@ public final class ListenAddresses {
       tcp.bind(address);
       new DatagramSocket(address).close();
     } catch (IOException e) {
-      throw new StartException(
+      throw new StartupException(
           "listen-dns: %s: cannot listen: %s"
               .formatted(NetUtil.toSocketAddressString(address), e.getMessage()));
     }
@@ -127,7 +127,7 @@ public final class ListenAddresses {
         }
         socket.bind(address);
       } catch (IOException e) {
-        throw new StartException(flag + ": " + url + ": cannot listen: " + e.getMessage());
+        throw new StartupException(flag + ": " + url + ": cannot listen: " + e.getMessage());
       }
     }
   }
@@ -163,7 +163,7 @@ public final class ListenAddresses {
     try {
       socket.close();
     } catch (IOException e) {
-      throw new StartException("failed to close a test socket: " + e.getMessage());
+      throw new StartupException("failed to close a test socket: " + e.getMessage());
     }
   }
 }

@@ -22,7 +22,7 @@ import io.mooring.machine.cluster.MemberNames;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.net.http.VersionPage;
-import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsSupport;
 import io.mooring.peer.DirectoryGuard;
 import io.mooring.peer.PeerAddresses;
 import io.mooring.peer.PeerConfig;
@@ -37,7 +37,7 @@ import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.raft.core.Message;
 import io.mooring.replica.Peers;
-import io.mooring.service.call.PasswordLogins;
+import io.mooring.service.call.CredentialCache;
 import io.mooring.service.leader.LeaderClient;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
@@ -78,21 +78,21 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
    *     already populated
    * @param applied supplies the apply thread's latest view
    * @param removed called when a peer reports that this member was removed from the cluster
-   * @param refusedAsCopy see {@link PeerEvents#refusedAsCopy}
+   * @param rejectedAsCopy see {@link PeerEvents#rejectedAsDuplicate}
    */
-  public record Self(
+  public record MemberContext(
       NodeConfig config,
       MemberInfo info,
-      Tls tls,
+      TlsSupport tls,
       List<Member> known,
       Supplier<View> applied,
       MemberNames names,
       ClusterCapacity capacity,
       DirectoryGuard directories,
       Runnable removed,
-      LongConsumer refusedAsCopy) {}
+      LongConsumer rejectedAsCopy) {}
 
-  private final Self self;
+  private final MemberContext self;
   private final VertxLoop peerLoop;
   private final LeaderRequestHandler leaderRequests;
   private final PeerNetwork network;
@@ -116,7 +116,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   private volatile LongSupplier passwordsVersion = () -> 0;
 
   /** Creates the network. Nothing is bound or connected until {@link #start}. */
-  public ClusterNetwork(Self self, VertxLoop raftLoop, VertxLoop peerLoop) {
+  public ClusterNetwork(MemberContext self, VertxLoop raftLoop, VertxLoop peerLoop) {
     this.self = self;
     this.peerLoop = peerLoop;
     NodeConfig config = self.config();
@@ -146,7 +146,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   public Future<Void> start() {
     List<Member> known = self.known();
     if (known.isEmpty()) {
-      follow(self.applied().get());
+      updateMembers(self.applied().get());
     } else {
       network.update(new PeerAddresses(urls(known), Set.of()));
     }
@@ -168,7 +168,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   }
 
   @Override
-  public void follow(View view) {
+  public void updateMembers(View view) {
     MemberTable table = view.members();
     if (table != followed && !table.voters().isEmpty()) {
       followed = table;
@@ -177,7 +177,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     }
     if (!served && view.appliedIndex() > InitialEntries.FIRST_INDEX) {
       served = true;
-      network.served();
+      network.markServed();
     }
   }
 
@@ -225,14 +225,15 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
 
   @Override
   public void addToPing(PeerFrame.Builder ping) {
-    ping.setCapacity(self.capacity().own()).setPasswordsVersion(passwordsVersion.getAsLong());
+    ping.setCapacity(self.capacity().ownCapacity())
+        .setPasswordsVersion(passwordsVersion.getAsLong());
   }
 
   // From other members to Raft.
 
   @Override
-  public void reported(long memberId, MemberCapacity capacity) {
-    self.capacity().reported(memberId, capacity);
+  public void capacityReported(long memberId, MemberCapacity capacity) {
+    self.capacity().recordReport(memberId, capacity);
   }
 
   @Override
@@ -262,8 +263,8 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   }
 
   @Override
-  public void refusedAsCopy(long witnessId) {
-    self.refusedAsCopy().accept(witnessId);
+  public void rejectedAsDuplicate(long witnessId) {
+    self.rejectedAsCopy().accept(witnessId);
   }
 
   @Override
@@ -301,8 +302,8 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     return network;
   }
 
-  /** Sends a peer query for {@code Inquiries}. Thread-safe. */
-  public Future<String> inquire(Loop caller, long memberId, String question, long timeoutNs) {
+  /** Sends a peer query for {@code PeerQueries}. Thread-safe. */
+  public Future<String> query(Loop caller, long memberId, String question, long timeoutNs) {
     return network
         .call(caller, memberId, PeerMethods.INQUIRE, StringValue.of(question), timeoutNs)
         .map(StringValue::getValue);
@@ -314,7 +315,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   }
 
   /** Serves the password cache, and reports its version with each ping. Thread-safe. */
-  public void servePasswords(PasswordLogins cache) {
+  public void servePasswords(CredentialCache cache) {
     network.serve(
         PeerMethods.PASSWORDS, (request, call) -> Future.succeededFuture(cache.page(request)));
     passwordsVersion = cache::version;
@@ -342,7 +343,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     return Check.present(raft, "the network is not connected with Raft");
   }
 
-  static PeerIdentity identity(NodeConfig config, long clusterId, long memberId, Tls tls) {
+  static PeerIdentity identity(NodeConfig config, long clusterId, long memberId, TlsSupport tls) {
     long process = new SecureRandom().nextLong() | 1;
     return new PeerIdentity(
         clusterId, memberId, Version.MOORING, process, config.urls().advertisePeer(), tls);

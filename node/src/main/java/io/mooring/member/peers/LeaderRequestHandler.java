@@ -25,8 +25,8 @@ import io.mooring.peer.PeerNetwork;
 import io.mooring.raft.Consensus;
 import io.mooring.service.ClusterService;
 import io.mooring.service.call.CallContext;
+import io.mooring.service.call.CallOrigin;
 import io.mooring.service.call.Credentials;
-import io.mooring.service.call.Origin;
 import io.vertx.core.Future;
 import java.net.URI;
 import java.util.Arrays;
@@ -51,7 +51,10 @@ public final class LeaderRequestHandler {
   private volatile @Nullable Services services;
 
   private record Services(
-      Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService newcomers) {}
+      Consensus consensus,
+      LeaseExpiry leases,
+      ClusterService cluster,
+      JoinService joiningMembers) {}
 
   LeaderRequestHandler(Loop loop, MemberInfo member, Supplier<View> view) {
     this.loop = loop;
@@ -61,14 +64,14 @@ public final class LeaderRequestHandler {
 
   /** Starts accepting requests for the leader. Thread-safe. */
   public void open(
-      Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService newcomers) {
-    services = new Services(consensus, leases, cluster, newcomers);
+      Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService joiningMembers) {
+    services = new Services(consensus, leases, cluster, joiningMembers);
   }
 
   void register(PeerNetwork peers) {
     peers.serve(PeerMethod.DESCRIBE, (request, call) -> Future.succeededFuture(describe()));
     peers.serve(PeerMethod.JOIN, this::join);
-    peers.serve(PeerMethods.ASK, this::answer);
+    peers.serve(PeerMethods.ASK, this::respond);
     peers.serveOnStream(this::renewOnStream);
   }
 
@@ -95,8 +98,8 @@ public final class LeaderRequestHandler {
     boolean certified =
         tls != null
             && urls.stream()
-                .allMatch(url -> MemberUrl.isSecure(url) && Connector.isCertifiedFor(tls, url));
-    return leader.newcomers.join(request, certified, call.deadlineNs());
+                .allMatch(url -> MemberUrl.isSecure(url) && Connector.hasCertificateFor(tls, url));
+    return leader.joiningMembers.join(request, certified, call.deadlineNs());
   }
 
   private static Future<JoinAnswer> obstacle(String text) {
@@ -110,12 +113,12 @@ public final class LeaderRequestHandler {
     return leads ? present : null;
   }
 
-  private Future<LeaderAnswer> answer(LeaderAsk request, PeerMethod.Call call) {
+  private Future<LeaderAnswer> respond(LeaderAsk request, PeerMethod.Call call) {
     Services present = asLeader();
     if (present == null) {
-      return Future.succeededFuture(refusal(EtcdError.NOT_LEADER));
+      return Future.succeededFuture(rejection(EtcdError.NOT_LEADER));
     }
-    return answer(present, request, call.deadlineNs()).recover(LeaderRequestHandler::refuse);
+    return respond(present, request, call.deadlineNs()).recover(LeaderRequestHandler::reject);
   }
 
   private Future<ByteString> renewOnStream(Loop caller, long memberId, ByteString request) {
@@ -130,7 +133,7 @@ public final class LeaderRequestHandler {
   private Future<LeaderAnswer> renew(Loop caller, long memberId, LeaderAsk.RenewLeases leases) {
     Services leader = asLeader();
     if (leader == null) {
-      return Future.succeededFuture(refusal(EtcdError.NOT_LEADER));
+      return Future.succeededFuture(rejection(EtcdError.NOT_LEADER));
     }
     long[] ids = new long[leases.getIdsCount()];
     Arrays.setAll(ids, leases::getIds);
@@ -138,40 +141,40 @@ public final class LeaderRequestHandler {
         .leases
         .renewForwarded(caller, ids, memberId, leases.getTerm())
         .map(LeaderRequestHandler::renewed)
-        .recover(LeaderRequestHandler::refuse);
+        .recover(LeaderRequestHandler::reject);
   }
 
-  private static Future<LeaderAnswer> refuse(Throwable cause) {
-    return cause instanceof EtcdException refused
-        ? Future.succeededFuture(refusal(refused.error()))
+  private static Future<LeaderAnswer> reject(Throwable cause) {
+    return cause instanceof EtcdException rejected
+        ? Future.succeededFuture(rejection(rejected.error()))
         : Future.failedFuture(cause);
   }
 
-  private Future<LeaderAnswer> answer(Services leader, LeaderAsk request, long deadlineNs) {
+  private Future<LeaderAnswer> respond(Services leader, LeaderAsk request, long deadlineNs) {
     return switch (request.getBodyCase()) {
       case RENEW_LEASES -> renew(loop, request.getGreeting().getFrom(), request.getRenewLeases());
       case REST_OF_LEASE ->
           leader
               .leases
               .remainingNs(loop, request.getRestOfLease().getId())
-              .map(LeaderRequestHandler::rest);
+              .map(LeaderRequestHandler::remainingTtl);
       case PROMOTE_LEARNER -> {
         LeaderAsk.PromoteLearner promote = request.getPromoteLearner();
         Credentials credentials =
             Credentials.of(new Caller(promote.getUser(), promote.getAuthRevision()));
         CallContext context = new CallContext(loop, deadlineNs, credentials, false);
-        context.setOrigin(Origin.FORWARDED);
+        context.setOrigin(CallOrigin.FORWARDED);
         yield leader
             .cluster
-            .promoteHere(context, promote.getRequest())
+            .promoteLocally(context, promote.getRequest())
             .map(LeaderRequestHandler::promoted);
       }
       case PROMOTE_NEWCOMER ->
           leader
-              .newcomers
+              .joiningMembers
               .promote(request.getGreeting().getFrom(), deadlineNs)
               .map(answer -> LeaderAnswer.newBuilder().setNewcomer(answer).build());
-      case BODY_NOT_SET -> Future.succeededFuture(refusal(EtcdError.NOT_LEADER));
+      case BODY_NOT_SET -> Future.succeededFuture(rejection(EtcdError.NOT_LEADER));
     };
   }
 
@@ -183,7 +186,7 @@ public final class LeaderRequestHandler {
     return LeaderAnswer.newBuilder().setRenewed(renewed).build();
   }
 
-  private static LeaderAnswer rest(long remainingNs) {
+  private static LeaderAnswer remainingTtl(long remainingNs) {
     return LeaderAnswer.newBuilder()
         .setRest(LeaderAnswer.Rest.newBuilder().setRemainingNs(remainingNs))
         .build();
@@ -193,7 +196,7 @@ public final class LeaderRequestHandler {
     return LeaderAnswer.newBuilder().setPromoted(response).build();
   }
 
-  private static LeaderAnswer refusal(WireError error) {
+  private static LeaderAnswer rejection(WireError error) {
     return LeaderAnswer.newBuilder()
         .setRefusal(
             LeaderAnswer.Refusal.newBuilder().setCode(error.code().number()).setText(error.text()))

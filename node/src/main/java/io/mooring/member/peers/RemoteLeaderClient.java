@@ -109,7 +109,7 @@ final class RemoteLeaderClient implements LeaderClient {
     return sent.compose(
         answer ->
             answer.hasRefusal()
-                ? Future.failedFuture(refusal(answer.getRefusal()).exception())
+                ? Future.failedFuture(rejection(answer.getRefusal()).exception())
                 : Future.succeededFuture(part.apply(answer)));
   }
 
@@ -117,18 +117,18 @@ final class RemoteLeaderClient implements LeaderClient {
    * Converts a rejection to an error. The errors that make the caller try the next leader are
    * recognized by their text. All others reach the client with their code and text.
    */
-  private static WireError refusal(LeaderAnswer.Refusal refusal) {
+  private static WireError rejection(LeaderAnswer.Refusal rejection) {
     for (WireError known :
         List.of(EtcdError.NOT_LEADER, EtcdError.LEADER_CHANGED, EtcdError.NO_LEADER)) {
-      if (known.text().equals(refusal.getText())) {
+      if (known.text().equals(rejection.getText())) {
         return known;
       }
     }
     for (Code code : Code.values()) {
-      if (code.number() == refusal.getCode()) {
-        return new TransportError(code, refusal.getText());
+      if (code.number() == rejection.getCode()) {
+        return new TransportError(code, rejection.getText());
       }
     }
-    return new TransportError(Code.UNKNOWN, refusal.getText());
+    return new TransportError(Code.UNKNOWN, rejection.getText());
   }
 }

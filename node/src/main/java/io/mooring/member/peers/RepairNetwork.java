@@ -10,9 +10,9 @@ import io.mooring.damage.RepairSearch;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.listeners.InternalListeners;
-import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsSupport;
 import io.mooring.peer.DirectoryGuard;
-import io.mooring.peer.NewcomerNetwork;
+import io.mooring.peer.JoiningMemberNetwork;
 import io.mooring.peer.PeerAddresses;
 import io.mooring.peer.PeerEvents;
 import io.mooring.peer.PeerIdentity;
@@ -31,11 +31,11 @@ import java.util.TreeSet;
  * peer URLs, calls them and receives a snapshot, but carries no Raft messages. Runs on the peer
  * event loop.
  */
-public final class RepairNetwork implements RepairSearch.Calls {
+public final class RepairNetwork implements RepairSearch.RepairRpcs {
 
   private final VertxLoop loop;
   private final PeerIdentity self;
-  private final NewcomerNetwork descriptions;
+  private final JoiningMemberNetwork descriptions;
   private final PeerNetwork network;
 
   /** The URLs at which members may be found. Grows as they describe the cluster. */
@@ -50,15 +50,15 @@ public final class RepairNetwork implements RepairSearch.Calls {
   public RepairNetwork(
       VertxLoop loop,
       NodeConfig config,
-      Tls tls,
+      TlsSupport tls,
       Identity identity,
       DirectoryIds directories,
       List<String> peerUrls) {
     this.loop = loop;
     this.peerUrls = new TreeSet<>(peerUrls);
     this.self = ClusterNetwork.identity(config, identity.clusterId(), identity.memberId(), tls);
-    this.descriptions = new NewcomerNetwork(loop, tls, config.timing().electionTimeoutNs());
-    WithoutRaft none = new WithoutRaft();
+    this.descriptions = new JoiningMemberNetwork(loop, tls, config.timing().electionTimeoutNs());
+    NoOpListener none = new NoOpListener();
     this.network =
         new PeerNetwork(
             loop,
@@ -81,13 +81,13 @@ public final class RepairNetwork implements RepairSearch.Calls {
   public Future<List<Long>> members(long timeoutNs) {
     return descriptions
         .describeAll(peerUrls, timeoutNs, (url, cause) -> {})
-        .map(this::followNewest);
+        .map(this::adoptLatestMembers);
   }
 
-  private List<Long> followNewest(List<ClusterDescription> answers) {
+  private List<Long> adoptLatestMembers(List<ClusterDescription> responses) {
     ClusterDescription newest =
-        answers.stream()
-            .filter(answer -> answer.getClusterId() == self.clusterId())
+        responses.stream()
+            .filter(response -> response.getClusterId() == self.clusterId())
             .max(Comparator.comparingLong(ClusterDescription::getAppliedIndex))
             .orElse(ClusterDescription.getDefaultInstance());
     List<Member> others =
@@ -111,7 +111,7 @@ public final class RepairNetwork implements RepairSearch.Calls {
   }
 
   /** A no-op listener, because a network in repair mode produces none of these events. */
-  private static final class WithoutRaft implements PeerEvents, DirectoryGuard.Listener {
+  private static final class NoOpListener implements PeerEvents, DirectoryGuard.Listener {
     @Override
     public boolean received(List<Message> messages, long bytes) {
       return false;
@@ -127,7 +127,7 @@ public final class RepairNetwork implements RepairSearch.Calls {
     public void removed() {}
 
     @Override
-    public void refusedAsCopy(long witnessId) {}
+    public void rejectedAsDuplicate(long witnessId) {}
 
     @Override
     public List<Long> voters() {
@@ -141,6 +141,6 @@ public final class RepairNetwork implements RepairSearch.Calls {
     public void dataLost(long witnessId) {}
 
     @Override
-    public void otherHistory(List<Long> voterIds) {}
+    public void historyMismatch(List<Long> voterIds) {}
   }
 }

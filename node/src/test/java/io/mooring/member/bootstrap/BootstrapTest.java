@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Check;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
-import io.mooring.member.bootstrap.ClusterProbe.Found;
+import io.mooring.member.bootstrap.ClusterProbe.RunningCluster;
 import io.mooring.member.datadir.Identity;
 import java.net.URI;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ class BootstrapTest {
         Set.of("lmdb"));
   }
 
-  private Bootstrap bootstrap(String line, @Nullable Found answer) {
+  private Bootstrap bootstrap(String line, @Nullable RunningCluster answer) {
     return Bootstrap.of(
         config(line),
         urls -> {
@@ -48,7 +48,7 @@ class BootstrapTest {
         });
   }
 
-  private Bootstrap procfile(int number, String more, @Nullable Found answer) {
+  private Bootstrap procfile(int number, String more, @Nullable RunningCluster answer) {
     return bootstrap(
         "--name infra%s --initial-advertise-peer-urls http://127.0.0.1:%s2380 %s%s"
             .formatted(number, number, PROCFILE, more),
@@ -60,8 +60,8 @@ class BootstrapTest {
   }
 
   /** Returns the members of the Procfile as a running member describes them; the third is new. */
-  private static Found running(String nameOfThird) {
-    return new Found(
+  private static RunningCluster running(String nameOfThird) {
+    return new RunningCluster(
         0xc1,
         List.of(
             member(1, "infra1", "http://127.0.0.1:12380"),
@@ -69,9 +69,9 @@ class BootstrapTest {
             member(3, nameOfThird, "http://127.0.0.1:32380")));
   }
 
-  private void assertRefused(String line, @Nullable Found answer, String... parts) {
+  private void assertRefused(String line, @Nullable RunningCluster answer, String... parts) {
     assertThatThrownBy(() -> bootstrap(line, answer))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageStartingWith("initial-cluster: ")
         .hasMessageContainingAll(parts)
         .hasMessageNotContaining("\n");
@@ -81,7 +81,7 @@ class BootstrapTest {
   @Test
   void forceNewClusterNeedsData() {
     assertThatThrownBy(() -> bootstrap("--data-dir typo --force-new-cluster", null))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining("typo contains no member data");
   }
 
@@ -92,11 +92,11 @@ class BootstrapTest {
         .containsExactlyInAnyOrder(
             URI.create("http://127.0.0.1:22380"), URI.create("http://127.0.0.1:32380"));
     Bootstrap third = procfile(3, "", null);
-    assertThat(first.founding()).isEqualTo(third.founding());
+    assertThat(first.bootstrapEntry()).isEqualTo(third.bootstrapEntry());
     assertThat(Long.toHexString(first.identity().clusterId())).isEqualTo("ef37ad9dc622a7c4");
     assertThat(Long.toHexString(first.identity().memberId())).isEqualTo("8211f1d0f64f3269");
     assertThat(Long.toHexString(third.identity().memberId())).isEqualTo("fd422379fda50e48");
-    assertThat(Check.present(first.founding(), "entry").getFoundCluster().getMembersList())
+    assertThat(Check.present(first.bootstrapEntry(), "entry").getFoundCluster().getMembersList())
         .extracting(m -> Long.toHexString(m.getID()))
         .containsExactly("8211f1d0f64f3269", "91bc3c398fb3c146", "fd422379fda50e48");
   }
@@ -104,7 +104,7 @@ class BootstrapTest {
   /** The others may be so busy that none of them answers the first time. */
   @Test
   void aMemberThatJoinsAsksMoreThanOnce() {
-    List<@Nullable Found> answers = new ArrayList<>();
+    List<@Nullable RunningCluster> answers = new ArrayList<>();
     answers.add(null);
     answers.add(running(""));
     NodeConfig joining =
@@ -161,7 +161,7 @@ class BootstrapTest {
             "--initial-advertise-peer-urls http://localhost:2380"
                 + " --initial-cluster default=http://127.0.0.1:2380",
             null);
-    assertThat(bootstrap.founding()).isNotNull();
+    assertThat(bootstrap.bootstrapEntry()).isNotNull();
   }
 
   @Test
@@ -169,20 +169,22 @@ class BootstrapTest {
   void aMemberThatHasLostItsDataIsRefused() {
     long cluster = procfile(1, "", null).identity().clusterId();
     long self = procfile(1, "", null).identity().memberId();
-    Found started = new Found(cluster, List.of(member(self, "infra1", "http://127.0.0.1:12380")));
+    RunningCluster started =
+        new RunningCluster(cluster, List.of(member(self, "infra1", "http://127.0.0.1:12380")));
     assertThatThrownBy(() -> procfile(1, "", started))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining("member 8211f1d0f64f3269 has already been bootstrapped");
-    Found notYet = new Found(cluster, List.of(member(self, "", "http://127.0.0.1:12380")));
-    assertThat(procfile(1, "", notYet).founding()).isNotNull();
-    Found another = new Found(cluster + 1, started.members());
-    assertThat(procfile(1, "", another).founding()).isNotNull();
+    RunningCluster notYet =
+        new RunningCluster(cluster, List.of(member(self, "", "http://127.0.0.1:12380")));
+    assertThat(procfile(1, "", notYet).bootstrapEntry()).isNotNull();
+    RunningCluster another = new RunningCluster(cluster + 1, started.members());
+    assertThat(procfile(1, "", another).bootstrapEntry()).isNotNull();
   }
 
   @Test
   void aJoiningMemberTakesItsIdsFromTheCluster() {
     Bootstrap joined = procfile(3, " --initial-cluster-state existing", running(""));
-    assertThat(joined.founding()).isNull();
+    assertThat(joined.bootstrapEntry()).isNull();
     assertThat(joined.identity()).isEqualTo(new Identity(0xc1, 3));
     assertThat(joined.members()).isEqualTo(running("").members());
   }
@@ -198,7 +200,7 @@ class BootstrapTest {
     assertRefused(line, running("infra3"), "member 3 has already been bootstrapped", "is empty");
     assertRefused(
         line,
-        new Found(0xc1, running("").members().subList(0, 2)),
+        new RunningCluster(0xc1, running("").members().subList(0, 2)),
         "error validating peerURLs {ClusterID:c1 Members:["
             + "&{ID:1 RaftAttributes:{PeerURLs:[http://127.0.0.1:12380] IsLearner:false}"
             + " Attributes:{Name:infra1 ClientURLs:[]}}"
@@ -209,7 +211,7 @@ class BootstrapTest {
     moved.set(1, member(2, "infra2", "http://127.0.0.1:9"));
     assertRefused(
         line,
-        new Found(0xc1, moved),
+        new RunningCluster(0xc1, moved),
         "error validating peerURLs {ClusterID:c1 ",
         ": PeerURLs: no match found for existing member (2, [http://127.0.0.1:9])");
     assertRefused("--initial-cluster-state existing", null, NO_RESPONSE);
@@ -235,22 +237,22 @@ class BootstrapTest {
             + PROCFILE
             + " --initial-cluster-state existing";
     List<Member> good = running("").members();
-    List<Found> nonsense =
+    List<RunningCluster> nonsense =
         List.of(
-            new Found(0, good),
-            new Found(1, List.of()),
-            new Found(1, List.of(good.get(0), good.get(0), good.get(2))),
-            new Found(
+            new RunningCluster(0, good),
+            new RunningCluster(1, List.of()),
+            new RunningCluster(1, List.of(good.get(0), good.get(0), good.get(2))),
+            new RunningCluster(
                 1, List.of(good.get(0), good.get(1), member(0, "", "http://127.0.0.1:32380"))),
-            new Found(1, List.of(good.get(0), good.get(1), member(3, ""))),
-            new Found(
+            new RunningCluster(1, List.of(good.get(0), good.get(1), member(3, ""))),
+            new RunningCluster(
                 1, List.of(good.get(0), good.get(1), member(3, "", "http://127.0.0.1:12380"))));
-    for (Found found : nonsense) {
+    for (RunningCluster found : nonsense) {
       assertRefused(line, found, "another member returned an invalid cluster description");
     }
     assertRefused(
         line,
-        new Found(1, List.of(good.get(0), good.get(1), member(3, "", "http://a b"))),
+        new RunningCluster(1, List.of(good.get(0), good.get(1), member(3, "", "http://a b"))),
         "another member returned an invalid peer URL");
   }
 }

@@ -3,7 +3,7 @@ package io.mooring.member.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
@@ -203,11 +203,11 @@ class SrvDiscoveryTest {
   @Test
   void missingRecordsAreRefused() {
     assertThatThrownBy(() -> discover("--discovery-srv=other.test"))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining(
             "discovery-srv: \"other.test\": no DNS SRV records found for _etcd-server");
     assertThatThrownBy(() -> discover("--discovery-srv=cluster.test"))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining("matches initial-advertise-peer-urls");
     assertThatThrownBy(
             () -> discover("--discovery-srv=cluster.test", "--initial-cluster=default=http://a:1"))

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mooring.api.os.FileOps;
 import io.mooring.api.testing.Covers;
-import io.mooring.base.StartException;
-import io.mooring.damage.Damage;
+import io.mooring.base.StartupException;
+import io.mooring.damage.Corruption;
 import io.mooring.raft.core.EntryId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,13 +46,13 @@ class DataDirectoryTest {
     try (DataDirectory directory = DataDirectory.open(root, format)) {
       assertThat(directory.fresh()).isTrue();
       Files.createFile(directory.log().resolve(SEGMENT));
-      directory.seal();
+      directory.completeStartup();
     }
   }
 
   private void assertRefused(FormatFile wanted, String... parts) {
     assertThatThrownBy(() -> DataDirectory.open(root(), wanted).close())
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageStartingWith("data-dir: " + root())
         .hasMessageContainingAll(parts)
         .hasMessageNotContaining("\n");
@@ -62,7 +62,7 @@ class DataDirectoryTest {
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void aDirectoryThatCannotBeCreatedIsReportedWithTheReason() {
     assertThatThrownBy(() -> DataDirectory.open(Path.of("/proc/none"), lmdb))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageEndingWith("cannot use /proc/none: no such file or directory");
   }
 
@@ -126,7 +126,7 @@ class DataDirectoryTest {
       try (DataDirectory directory = DataDirectory.open(root(), lmdb, root().resolve("wal"))) {
         assertThat(directory.fresh()).isEqualTo(first);
         Files.writeString(directory.log().resolve(SEGMENT), "");
-        directory.seal();
+        directory.completeStartup();
       }
     }
     for (String name : names) {
@@ -183,7 +183,7 @@ class DataDirectoryTest {
     Files.move(temp.resolve("restored/member"), root().resolve("member"));
     try (DataDirectory directory = DataDirectory.open(root(), other)) {
       assertThat(directory.fresh()).isFalse();
-      directory.seal();
+      directory.completeStartup();
     }
     assertThat(FormatFile.read(root(), DataFile.FORMAT_COPY.path())).isEqualTo(other);
   }
@@ -194,7 +194,7 @@ class DataDirectoryTest {
     Files.delete(root().resolve("member/FORMAT"));
     try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
       assertThat(directory.fresh()).isFalse();
-      directory.seal();
+      directory.completeStartup();
     }
     assertThat(FormatFile.read(root(), DataFile.FORMAT.path())).isEqualTo(lmdb);
     assertThat(FormatFile.read(root(), DataFile.FORMAT_COPY.path())).isEqualTo(lmdb);
@@ -223,9 +223,9 @@ class DataDirectoryTest {
     assertRefused(lmdb, "is not a directory");
     Files.delete(root());
     Files.createSymbolicLink(root(), Path.of("/proc/self/fdinfo/nothing"));
-    assertThatThrownBy(() -> DataDirectory.open(root(), lmdb)).isInstanceOf(StartException.class);
+    assertThatThrownBy(() -> DataDirectory.open(root(), lmdb)).isInstanceOf(StartupException.class);
     assertThatThrownBy(() -> DataDirectory.open(Path.of("/proc/mooring"), lmdb))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageStartingWith("data-dir: /proc/mooring: ");
   }
 
@@ -310,7 +310,7 @@ class DataDirectoryTest {
         assertThat(directory.log()).isEqualTo(disk.toRealPath());
         Files.writeString(directory.log().resolve(SEGMENT), "");
         if (start == 2) {
-          directory.seal();
+          directory.completeStartup();
         }
       }
     }
@@ -320,7 +320,7 @@ class DataDirectoryTest {
       }
     }
     assertThatThrownBy(() -> DataDirectory.open(root(), lmdb, temp))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining("this member's Raft log is in " + disk.toRealPath());
     assertThatThrownBy(() -> DataDirectory.open(temp.resolve("other"), lmdb, disk))
         .hasMessageContaining(
@@ -379,7 +379,7 @@ class DataDirectoryTest {
     Path incoming = Files.createDirectories(root().resolve("member/incoming/deep"));
     Files.writeString(incoming.resolve("x"), "x");
     try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
-      directory.engines().settle(EntryId.ZERO);
+      directory.engines().recover(EntryId.ZERO);
     }
     assertThat(root().resolve("member/incoming")).doesNotExist();
   }
@@ -404,14 +404,14 @@ class DataDirectoryTest {
   void aMarkKeepsItsTimeAndOnlyBecomesGraver() throws IOException {
     firstStart();
     try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
-      directory.mark(new Damage(Damage.Kind.STORE, "first"), 1);
-      directory.mark(new Damage(Damage.Kind.LOG, "key\nformat=1"), 2);
-      directory.mark(new Damage(Damage.Kind.STORE, "third"), 3);
-      directory.seal();
+      directory.markCorrupt(new Corruption(Corruption.Kind.STORE, "first"), 1);
+      directory.markCorrupt(new Corruption(Corruption.Kind.LOG, "key\nformat=1"), 2);
+      directory.markCorrupt(new Corruption(Corruption.Kind.STORE, "third"), 3);
+      directory.completeStartup();
     }
 
-    assertThat(MemberFolder.format(root()).mark())
-        .isEqualTo(new DamageMark(new Damage(Damage.Kind.LOG, "key format=1"), 1));
+    assertThat(MemberFolder.format(root()).corruptionMarker())
+        .isEqualTo(new CorruptionMarker(new Corruption(Corruption.Kind.LOG, "key format=1"), 1));
     assertThat(root().resolve("FORMAT")).content().contains("\nformat=2\n");
   }
 
@@ -419,26 +419,27 @@ class DataDirectoryTest {
   void aMarkIsStoredAlsoWhereNoFileCanBeCreated() throws IOException {
     firstStart();
     Files.createDirectories(root().resolve("member/FORMAT.tmp/obstacle"));
-    Damage damage = new Damage(Damage.Kind.LOG, "set back");
+    Corruption damage = new Corruption(Corruption.Kind.LOG, "set back");
     try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
-      directory.mark(damage, 1);
+      directory.markCorrupt(damage, 1);
     }
 
-    assertThat(MemberFolder.format(root()).mark()).isEqualTo(new DamageMark(damage, 1));
+    assertThat(MemberFolder.format(root()).corruptionMarker())
+        .isEqualTo(new CorruptionMarker(damage, 1));
   }
 
   @Test
   void aRepeatedRepairIsNoSecondDamageAndNorIsOneAfterADay() throws IOException {
     firstStart();
-    Damage damage = new Damage(Damage.Kind.STORE, "");
+    Corruption damage = new Corruption(Corruption.Kind.STORE, "");
     long dayMs = Duration.ofDays(1).toMillis();
     try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
       RepairRecords repairs = directory.repairs();
-      repairs.repaired(new DamageMark(damage, dayMs));
+      repairs.recordRepair(new CorruptionMarker(damage, dayMs));
 
-      assertThat(repairs.isRecurrence(new DamageMark(damage, dayMs))).isFalse();
-      assertThat(repairs.isRecurrence(new DamageMark(damage, 2 * dayMs - 1))).isTrue();
-      assertThat(repairs.isRecurrence(new DamageMark(damage, 2 * dayMs))).isFalse();
+      assertThat(repairs.isRecurrence(new CorruptionMarker(damage, dayMs))).isFalse();
+      assertThat(repairs.isRecurrence(new CorruptionMarker(damage, 2 * dayMs - 1))).isTrue();
+      assertThat(repairs.isRecurrence(new CorruptionMarker(damage, 2 * dayMs))).isFalse();
     }
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.testing.Covers;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.raft.core.EntryId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +37,7 @@ class EngineGenerationsTest {
   void incompleteSnapshotsAndEnginesAreDeleted() throws IOException {
     Files.writeString(engines.prepareNext().resolve("data"), "half");
     engines = new EngineGenerations(root);
-    engines.settle(EntryId.ZERO);
+    engines.recover(EntryId.ZERO);
     assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "engine-1");
     assertThat(live()).isEqualTo("old");
     assertThat(engines.liveBytes()).isEqualTo(3);
@@ -59,7 +59,7 @@ class EngineGenerationsTest {
     load();
     synced.clear();
     engines.syncLive();
-    engines.announce(SNAPSHOT);
+    engines.markComplete(SNAPSHOT);
     assertThat(synced)
         .containsExactly(root.resolve("member/engine-1"), root.resolve("member/engine-2"));
   }
@@ -68,9 +68,9 @@ class EngineGenerationsTest {
   @Covers({"R24", "F5"})
   void anAnnouncedEngineIsDeletedWhenTheLogDoesNotBeginAfterIt() throws IOException {
     load();
-    engines.announce(SNAPSHOT);
+    engines.markComplete(SNAPSHOT);
     engines = new EngineGenerations(root);
-    engines.settle(new EntryId(500, 2));
+    engines.recover(new EntryId(500, 2));
     assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "INHERITED", "engine-1");
     assertThat(live()).isEqualTo("old");
   }
@@ -79,10 +79,10 @@ class EngineGenerationsTest {
   @Covers({"R24", "F5"})
   void anAnnouncedEngineBecomesLiveWhenTheLogBeginsAfterIt() throws IOException {
     load();
-    engines.announce(SNAPSHOT);
+    engines.markComplete(SNAPSHOT);
     for (int start = 0; start < 2; start++) {
       engines = new EngineGenerations(root);
-      engines.settle(SNAPSHOT);
+      engines.recover(SNAPSHOT);
       assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "INHERITED", "engine-2");
       assertThat(live()).isEqualTo("new");
     }
@@ -92,14 +92,14 @@ class EngineGenerationsTest {
   @Covers({"R24", "F5"})
   void anAdoptedEngineStaysLive() throws IOException {
     load();
-    engines.announce(SNAPSHOT);
+    engines.markComplete(SNAPSHOT);
     // A crash between the two steps of adopting: CURRENT is written, INSTALL still exists.
     Path install = root.resolve("member/INSTALL");
     byte[] announced = Files.readAllBytes(install);
-    engines.adopt();
+    engines.switchToNext();
     Files.write(install, announced);
     engines = new EngineGenerations(root);
-    engines.settle(SNAPSHOT);
+    engines.recover(SNAPSHOT);
     assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "INHERITED", "engine-2");
     assertThat(live()).isEqualTo("new");
   }
@@ -108,18 +108,18 @@ class EngineGenerationsTest {
   @Covers("F20")
   void aMissingEngineThatTheLogNeedsIsRefused() throws IOException {
     Path next = load();
-    engines.announce(SNAPSHOT);
+    engines.markComplete(SNAPSHOT);
     engines.remove(next);
-    assertThatThrownBy(() -> new EngineGenerations(root).settle(SNAPSHOT))
-        .isInstanceOf(StartException.class)
+    assertThatThrownBy(() -> new EngineGenerations(root).recover(SNAPSHOT))
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining("engine-2 is missing");
   }
 
   @Test
   void aNewEngineGetsTheHighestNumber() throws IOException {
     load();
-    engines.announce(SNAPSHOT);
-    engines.adopt();
+    engines.markComplete(SNAPSHOT);
+    engines.switchToNext();
     assertThat(engines.prepareNext().getFileName()).hasToString("engine-3");
     assertThat(live()).isEqualTo("new");
   }
@@ -143,14 +143,14 @@ class EngineGenerationsTest {
   @Test
   void aStoreStaysInheritedUntilAComparisonAfterItsSnapshot() throws IOException {
     load();
-    engines.announce(SNAPSHOT);
+    engines.markComplete(SNAPSHOT);
     engines.confirm(SNAPSHOT.index() - 1);
     engines = new EngineGenerations(root);
-    engines.settle(SNAPSHOT);
+    engines.recover(SNAPSHOT);
     assertThat(engines.isInherited()).isTrue();
 
     engines.confirm(SNAPSHOT.index());
-    engines.settle(SNAPSHOT);
+    engines.recover(SNAPSHOT);
     assertThat(engines.isInherited()).isFalse();
   }
 }

@@ -35,7 +35,7 @@ class FileOwnershipTest {
   void aMemberThatRootHasRunReturnsToItsOwner() throws IOException {
     TestNode.start(data, "rocksdb").close();
     assertThat(FileModes.ownerId(data.resolve("member"))).as("root's own member").isZero();
-    Ownership.restore(data, null);
+    FileOwnership.restore(data, null);
 
     TestNode.start(data, "rocksdb").close();
     try (Stream<Path> files = Files.walk(data)) {
@@ -52,7 +52,7 @@ class FileOwnershipTest {
     Files.createSymbolicLink(member.resolve("log"), elsewhere);
     Files.createSymbolicLink(data.resolve("FORMAT"), secret);
 
-    Ownership.restore(data, null);
+    FileOwnership.restore(data, null);
     assertThat(FileModes.ownerId(member)).isEqualTo(OWNER);
     assertThat(Stream.of(secret, elsewhere, beside))
         .allSatisfy(file -> assertThat(FileModes.ownerId(file)).isZero());
@@ -61,6 +61,6 @@ class FileOwnershipTest {
   @Test
   void aRefusalNamesTheOwner() {
     var denied = new AccessDeniedException(data.resolve("member/FORMAT").toString());
-    assertThat(DataDirectory.refuse(data, denied)).hasMessageContaining(data + " belongs to ");
+    assertThat(DataDirectory.error(data, denied)).hasMessageContaining(data + " belongs to ");
   }
 }

@@ -28,7 +28,7 @@ class LogOwnerTest {
         new LogOwner(new Directory(Path.of("data"), 2, 1), new Directory(wal, 2, 2), 7);
     LogOwner claimant =
         new LogOwner(new Directory(data, inode, dataDevice), new Directory(wal, 2, logDevice), 7);
-    assertThat(recorded.mayExclude(claimant)).as(name).isEqualTo(copy);
+    assertThat(recorded.mayConflictWith(claimant)).as(name).isEqualTo(copy);
   }
 
   @Test
@@ -42,7 +42,7 @@ class LogOwnerTest {
     assertThat(LogOwner.read(wal)).isEqualTo(recorded);
 
     Directory log = new Directory(wal, 2, 1);
-    assertThat(recorded.mayExclude(new LogOwner(new Directory(data, 5, 1), log, 7))).isFalse();
-    assertThat(recorded.mayExclude(new LogOwner(new Directory(data, 6, 1), log, 7))).isTrue();
+    assertThat(recorded.mayConflictWith(new LogOwner(new Directory(data, 5, 1), log, 7))).isFalse();
+    assertThat(recorded.mayConflictWith(new LogOwner(new Directory(data, 6, 1), log, 7))).isTrue();
   }
 }

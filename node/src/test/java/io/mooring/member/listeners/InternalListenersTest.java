@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.VertxLoop;
-import io.mooring.net.tls.Tls;
 import io.mooring.net.tls.TlsConfig;
+import io.mooring.net.tls.TlsSupport;
 import io.mooring.net.vertx.VertxContext;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -29,7 +29,7 @@ class InternalListenersTest {
         InternalListeners.start(
                 loop,
                 List.of(URI.create("http://127.0.0.1:0")),
-                new Tls(TlsConfig.NONE, Instant::now),
+                new TlsSupport(TlsConfig.NONE, Instant::now),
                 1,
                 InternalListeners::notFound)
             .map(listeners -> listeners.ports().get(0))

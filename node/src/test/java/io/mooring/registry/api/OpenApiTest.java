@@ -87,7 +87,7 @@ class OpenApiTest {
 
     assertThat(described).containsExactlyInAnyOrderEntriesOf(served);
     assertThat(fieldsOf(JsonObject.of("$ref", "#/components/schemas/CheckDefinition")))
-        .hasSameElementsAs(Registrations.CHECK_FIELDS);
+        .hasSameElementsAs(RegistrationHandlers.CHECK_FIELDS);
   }
 
   @Test

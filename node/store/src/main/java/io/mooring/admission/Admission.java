@@ -2,8 +2,8 @@ package io.mooring.admission;
 
 import static io.mooring.admission.ClusterCapacity.UNLIMITED;
 
+import io.mooring.admission.ClusterCapacity.ClusterLimits;
 import io.mooring.admission.ClusterCapacity.Reservation;
-import io.mooring.admission.ClusterCapacity.Smallest;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
@@ -15,7 +15,7 @@ import io.mooring.base.BackPressure;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
-import io.mooring.machine.Footprint;
+import io.mooring.machine.CommandFootprint;
 import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>Wait for a linearizable view, because a lagging member's view may be missing keys.
  *   <li>Pass the command if even deleting the whole store would fit on the smallest member.
- *   <li>Compute an {@link Estimate} on a reader thread, and reject the command if it does not fit.
+ *   <li>Compute an {@link CostEstimate} on a reader thread, and reject the command if it does not
+ *       fit.
  *   <li>Reserve disk space for the command, and propose it.
  * </ol>
  *
@@ -51,8 +52,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Before these steps, the transaction memory account and the {@link LeaseWindow} limit bursts of
  * writes. A put that exceeds the default request size also reserves disk space, because the {@link
- * DiskSpace} floors do not cover it. In a full store, a write with a {@link Reserve.Claim} is still
- * proposed. {@link TableLimits} rejects leases, users and roles that don't fit the heap.
+ * DiskSpaceMonitor} floors do not cover it. In a full store, a write with a {@link
+ * NoSpaceBypass.Claim} is still proposed. {@link TableLimits} rejects leases, users and roles that
+ * don't fit the heap.
  *
  * <p>Lease expiry cannot be rejected, and goes through {@link ExpiryAdmission} instead.
  *
@@ -61,7 +63,7 @@ import org.jspecify.annotations.Nullable;
 public final class Admission implements Proposals {
 
   /** Number of leader changes that a command survives while it waits for a linearizable view. */
-  private static final int LEADER_CHANGES = 3;
+  private static final int MAX_LEADER_CHANGES = 3;
 
   /**
    * Disk space to reserve per byte of a very large put. It covers the log, the history, the key
@@ -75,14 +77,14 @@ public final class Admission implements Proposals {
    */
   private static final int LARGE_WRITE_PERCENT = 40;
 
-  private final Shared member;
+  private final Shared shared;
   private final Consensus consensus;
   private final ClusterCapacity capacity;
   private final Random random;
   private final ExpiryAdmission expiries;
 
   /** Whether a proposal to raise the NOSPACE alarm is in flight. */
-  private boolean raising;
+  private boolean raisingAlarm;
 
   /** The admission state that all loops of a member share. */
   public static final class Shared {
@@ -92,10 +94,10 @@ public final class Admission implements Proposals {
     private final ClusterCapacity capacity;
     private final SpaceQuota quota;
     private final BooleanSupplier diskFull;
-    private final FullLeases fullLeases = new FullLeases();
+    private final LeaseSizeLimit leaseSizeLimit = new LeaseSizeLimit();
     private final LeaseWindow leaseWindow = new LeaseWindow();
     private final MemoryAccount transactionMemory;
-    private final Reserve reserve;
+    private final NoSpaceBypass reserve;
     private final TableLimits tables;
 
     /**
@@ -118,7 +120,7 @@ public final class Admission implements Proposals {
       this.quota = quota;
       this.diskFull = diskFull;
       this.transactionMemory = transactionMemory;
-      this.reserve = new Reserve(consensus, capacity, quota);
+      this.reserve = new NoSpaceBypass(consensus, capacity, quota);
       this.tables = new TableLimits(memberId);
     }
   }
@@ -126,12 +128,12 @@ public final class Admission implements Proposals {
   /**
    * Creates the instance for one loop. The seed determines which puts are sampled for lease size.
    */
-  public Admission(Shared member, long seed) {
-    this.member = member;
-    this.consensus = member.consensus;
-    this.capacity = member.capacity;
+  public Admission(Shared shared, long seed) {
+    this.shared = shared;
+    this.consensus = shared.consensus;
+    this.capacity = shared.capacity;
     this.random = new Random(seed);
-    this.expiries = new ExpiryAdmission(member.id, consensus, member.readers, capacity);
+    this.expiries = new ExpiryAdmission(shared.id, consensus, shared.readers, capacity);
   }
 
   /**
@@ -139,34 +141,34 @@ public final class Admission implements Proposals {
    * the NOSPACE alarm, which makes every member reject puts until {@link SpaceAlarms} clears it.
    *
    * @param claim any claim other than {@code NONE} passes this check, and is decided later by
-   *     {@link Reserve}
+   *     {@link NoSpaceBypass}
    * @return the error to respond with, or null if the write may proceed
    */
-  public @Nullable WireError checkSpace(Loop loop, long bytes, Reserve.Claim claim) {
-    SpaceQuota quota = member.quota;
+  public @Nullable WireError checkSpace(Loop loop, long bytes, NoSpaceBypass.Claim claim) {
+    SpaceQuota quota = shared.quota;
     boolean overQuota =
         quota.bytes() != 0 && quota.usedBytes(consensus.view()) + bytes >= quota.bytes();
     if (bytes == 0) {
       return null;
     }
-    if (!overQuota && !member.diskFull.getAsBoolean()) {
-      member.reserve.refillUnlessFull();
+    if (!overQuota && !shared.diskFull.getAsBoolean()) {
+      shared.reserve.refillUnlessFull();
       return null;
     }
-    if (!raising && !consensus.view().alarms().contains(SpaceAlarms.alarmOf(member.id))) {
-      raising = true; // if the proposal is lost, a later write retries it
+    if (!raisingAlarm && !consensus.view().alarms().contains(SpaceAlarms.alarmOf(shared.id))) {
+      raisingAlarm = true; // if the proposal is lost, a later write retries it
       consensus
-          .propose(loop, SpaceAlarms.command(member.id, AlarmAction.ACTIVATE), Long.MAX_VALUE)
-          .onComplete(done -> raising = false);
+          .propose(loop, SpaceAlarms.command(shared.id, AlarmAction.ACTIVATE), Long.MAX_VALUE)
+          .onComplete(done -> raisingAlarm = false);
     }
-    return claim == Reserve.Claim.NONE ? quota.refusal(consensus.view()) : null;
+    return claim == NoSpaceBypass.Claim.NONE ? quota.noSpaceError(consensus.view()) : null;
   }
 
   @Override
   public Future<Outcome> propose(Loop loop, Command command, long deadlineNs) {
     return command.hasExpireLeases()
         ? expiries.propose(loop, command, deadlineNs)
-        : propose(loop, command, deadlineNs, null, Reserve.Claim.NONE);
+        : propose(loop, command, deadlineNs, null, NoSpaceBypass.Claim.NONE);
   }
 
   /**
@@ -179,51 +181,51 @@ public final class Admission implements Proposals {
       Command command,
       long deadlineNs,
       @Nullable ClientWrite write,
-      Reserve.Claim claim) {
+      NoSpaceBypass.Claim claim) {
     EtcdException tableFull =
-        member.tables.check(command, claim, consensus.view(), capacity.smallest(), loop);
+        shared.tables.check(command, claim, consensus.view(), capacity.limits(), loop);
     return tableFull != null
         ? Future.failedFuture(tableFull)
-        : new Candidate(loop, command, deadlineNs, write, claim).begin();
+        : new PendingCommand(loop, command, deadlineNs, write, claim).begin();
   }
 
   /** Returns the cluster's limits, first remeasuring this member's heap if heap is short. */
-  private Smallest currentCapacity() {
-    if (capacity.smallest().heapShort()) {
+  private ClusterLimits currentCapacity() {
+    if (capacity.limits().heapShort()) {
       capacity.measureHeap();
     }
-    return capacity.smallest();
+    return capacity.limits();
   }
 
-  private Future<View> currentView(Loop loop, long deadlineNs, int retries) {
+  private Future<View> linearizableView(Loop loop, long deadlineNs, int retries) {
     return consensus
         .linearizable(loop, deadlineNs)
         .recover(
             cause ->
                 retries > 0 && EtcdException.is(cause, EtcdError.LEADER_CHANGED)
-                    ? currentView(loop, deadlineNs, retries - 1)
+                    ? linearizableView(loop, deadlineNs, retries - 1)
                     : Future.failedFuture(cause));
   }
 
   /** A command going through admission, which is proposed only if it fits. */
-  private final class Candidate {
+  private final class PendingCommand {
     private final Loop loop;
     private final Command command;
-    private final Footprint footprint;
+    private final CommandFootprint footprint;
     private final long deadlineNs;
     private final @Nullable ClientWrite write;
-    private final Reserve.Claim claim;
-    private boolean leasesDue;
+    private final NoSpaceBypass.Claim claim;
+    private boolean measuresLeases;
 
-    Candidate(
+    PendingCommand(
         Loop loop,
         Command command,
         long deadlineNs,
         @Nullable ClientWrite write,
-        Reserve.Claim claim) {
+        NoSpaceBypass.Claim claim) {
       this.loop = loop;
       this.command = command;
-      this.footprint = Footprint.of(command);
+      this.footprint = CommandFootprint.of(command);
       this.deadlineNs = deadlineNs;
       this.write = write;
       this.claim = claim;
@@ -231,101 +233,103 @@ public final class Admission implements Proposals {
 
     Future<Outcome> begin() {
       if (!isVeryLarge()) {
-        return countOperations();
+        return reserveTransactionMemory();
       }
-      Smallest smallest = capacity.smallest();
-      long maxBytes = smallest.revisionBytes() / 100 * LARGE_WRITE_PERCENT;
+      ClusterLimits limits = capacity.limits();
+      long maxBytes = limits.revisionBytes() / 100 * LARGE_WRITE_PERCENT;
       if (command.getSerializedSize() > maxBytes) {
-        return Future.failedFuture(new Refusals(member.id, smallest).tooLarge(maxBytes));
+        return Future.failedFuture(new AdmissionErrors(shared.id, limits).tooLarge(maxBytes));
       }
       if (!Machine.needsSpace(command)) {
-        return countOperations();
+        return reserveTransactionMemory();
       }
       Reservation reservation =
           capacity.reserve((long) LARGE_PUT_FACTOR * command.getSerializedSize());
       return reservation == null
           ? Future.failedFuture(tooLittleDisk())
-          : countOperations().onComplete(done -> reservation.endAfterProposal(consensus));
+          : reserveTransactionMemory()
+              .onComplete(done -> reservation.releaseAfterProposal(consensus));
     }
 
     private boolean isVeryLarge() {
       return command.getSerializedSize() > Limits.REQUEST_BYTES;
     }
 
-    private Future<Outcome> countOperations() {
+    private Future<Outcome> reserveTransactionMemory() {
       long bytes = footprint.parsedBytes();
       if (bytes == 0) {
-        return enterWindow();
+        return enterLeaseWindow();
       }
-      if (!member.transactionMemory.tryAcquireOrFirst(bytes)) {
+      if (!shared.transactionMemory.tryAcquireOrIfEmpty(bytes)) {
         return Future.failedFuture(BackPressure.Reason.TRANSACTIONS.exception());
       }
       return Future.succeededFuture(this)
-          .compose(Candidate::enterWindow)
-          .andThen(done -> member.transactionMemory.release(bytes));
+          .compose(PendingCommand::enterLeaseWindow)
+          .andThen(done -> shared.transactionMemory.release(bytes));
     }
 
-    private Future<Outcome> enterWindow() {
-      Smallest smallest = capacity.smallest();
-      long bytes = member.fullLeases.bytesInWindow(footprint.puts(), smallest);
+    private Future<Outcome> enterLeaseWindow() {
+      ClusterLimits limits = capacity.limits();
+      long bytes = shared.leaseSizeLimit.bytesInWindow(footprint.puts(), limits);
       if (bytes == 0) {
-        return examine();
+        return selectCheck();
       }
-      long windowBytes = FullLeases.windowBytes(smallest, capacity.memberCount());
-      return member.leaseWindow.run(loop, bytes, windowBytes, this::examine);
+      long windowBytes = LeaseSizeLimit.windowBytes(limits, capacity.memberCount());
+      return shared.leaseWindow.run(loop, bytes, windowBytes, this::selectCheck);
     }
 
-    private Future<Outcome> examine() {
-      Smallest smallest = capacity.smallest();
-      leasesDue =
-          member.fullLeases.isDue(footprint.puts(), smallest, capacity.memberCount(), random);
-      if (leasesDue
+    private Future<Outcome> selectCheck() {
+      ClusterLimits limits = capacity.limits();
+      measuresLeases =
+          shared.leaseSizeLimit.shouldMeasure(
+              footprint.puts(), limits, capacity.memberCount(), random);
+      if (measuresLeases
           || command.hasCompaction()
-          || ((smallest.countsEachDelete() || isVeryLarge()) && !footprint.deletes().isEmpty())) {
-        return checkCurrentView();
+          || ((limits.checksEveryDelete() || isVeryLarge()) && !footprint.deletes().isEmpty())) {
+        return checkLinearizableView();
       }
       return footprint.isUnbounded() ? checkLocalView() : send();
     }
 
-    private Future<Outcome> checkCurrentView() {
-      return currentView(loop, deadlineNs, LEADER_CHANGES).compose(this::judge);
+    private Future<Outcome> checkLinearizableView() {
+      return linearizableView(loop, deadlineNs, MAX_LEADER_CHANGES).compose(this::checkLimits);
     }
 
     private Future<Outcome> checkLocalView() {
-      Smallest smallest = currentCapacity();
+      ClusterLimits limits = currentCapacity();
       View view = consensus.view();
       EngineState state = view.engine().base().state();
-      long heapBytes = smallest.deleteBytes() / 2;
-      long diskBytes = smallest.diskBytes() / 2;
+      long heapBytes = limits.deleteBytes() / 2;
+      long diskBytes = limits.diskBytes() / 2;
       // With a single voter, a linearizable read needs no round trip.
       if (view.members().voters().size() == 1
           || usesReserve()
-          || Estimate.mostDiskBytes(state) > diskBytes) {
-        return checkCurrentView();
+          || CostEstimate.worstCaseDiskBytes(state) > diskBytes) {
+        return checkLinearizableView();
       }
       LagLimit limit =
           new LagLimit(
-              view.appliedIndex(), Estimate.logBytesWithin(Math.min(heapBytes, diskBytes)));
-      if (Estimate.mostHeapBytes(state) <= heapBytes) {
-        return sendWithin(limit);
+              view.appliedIndex(), CostEstimate.logBytesWithin(Math.min(heapBytes, diskBytes)));
+      if (CostEstimate.worstCaseHeapBytes(state) <= heapBytes) {
+        return sendWithLagLimit(limit);
       }
       if (!isPermitted(view)) {
-        return checkCurrentView();
+        return checkLinearizableView();
       }
-      return member
+      return shared
           .readers
-          .submit(loop, () -> fitsHeap(view, smallest, heapBytes), EtcdError.TOO_MANY_REQUESTS)
-          .compose(fits -> fits ? sendWithin(limit) : checkCurrentView());
+          .submit(loop, () -> fitsHeap(view, limits, heapBytes), EtcdError.TOO_MANY_REQUESTS)
+          .compose(fits -> fits ? sendWithLagLimit(limit) : checkLinearizableView());
     }
 
     /** Runs on a reader thread. */
-    private boolean fitsHeap(View view, Smallest smallest, long heapBytes) {
+    private boolean fitsHeap(View view, ClusterLimits limits, long heapBytes) {
       try (Snapshot snapshot = view.engine().snapshot()) {
-        return new Estimate(snapshot, smallest, heapBytes, UNLIMITED).add(footprint).fits();
+        return new CostEstimate(snapshot, limits, heapBytes, UNLIMITED).add(footprint).fits();
       }
     }
 
-    private Future<Outcome> sendWithin(LagLimit limit) {
+    private Future<Outcome> sendWithLagLimit(LagLimit limit) {
       if (write != null && write.isAbandoned()) {
         return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
       }
@@ -334,12 +338,12 @@ public final class Admission implements Proposals {
           .recover(
               cause ->
                   cause instanceof StaleViewException
-                      ? checkCurrentView()
+                      ? checkLinearizableView()
                       : Future.failedFuture(cause));
     }
 
     private boolean usesReserve() {
-      return claim != Reserve.Claim.NONE && Machine.needsSpace(command);
+      return claim != NoSpaceBypass.Claim.NONE && Machine.needsSpace(command);
     }
 
     private Future<Outcome> send() {
@@ -350,28 +354,28 @@ public final class Admission implements Proposals {
         return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
       }
       return usesReserve()
-          ? member.reserve.propose(loop, command, deadlineNs, write, claim)
+          ? shared.reserve.propose(loop, command, deadlineNs, write, claim)
           : consensus.propose(loop, command, deadlineNs, write);
     }
 
-    private Future<Outcome> judge(View view) {
-      Smallest smallest = currentCapacity();
+    private Future<Outcome> checkLimits(View view) {
+      ClusterLimits limits = currentCapacity();
       EngineState state = view.engine().base().state();
       long leaseBytes =
-          leasesDue ? FullLeases.largeBytes(smallest) : FullLeases.limitBytes(smallest);
-      long safeBytes = Math.min(leaseBytes, smallest.deleteBytes());
-      boolean heapAtRisk = !command.hasCompaction() && Estimate.mostHeapBytes(state) > safeBytes;
-      boolean diskAtRisk = Estimate.mostDiskBytes(state) > smallest.diskBytes();
+          measuresLeases ? LeaseSizeLimit.largeBytes(limits) : LeaseSizeLimit.limitBytes(limits);
+      long safeBytes = Math.min(leaseBytes, limits.deleteBytes());
+      boolean heapAtRisk =
+          !command.hasCompaction() && CostEstimate.worstCaseHeapBytes(state) > safeBytes;
+      boolean diskAtRisk = CostEstimate.worstCaseDiskBytes(state) > limits.diskBytes();
       if (!(heapAtRisk || diskAtRisk) || !isPermitted(view)) {
         return send();
       }
       long diskBytes = diskAtRisk ? capacity.availableDiskBytes() : UNLIMITED;
       long nowNs = loop.nowNs();
-      return member
+      return shared
           .readers
-          .submit(
-              loop, () -> measure(view, smallest, diskBytes, nowNs), EtcdError.TOO_MANY_REQUESTS)
-          .compose(neededBytes -> admit(diskAtRisk ? neededBytes : 0));
+          .submit(loop, () -> measure(view, limits, diskBytes, nowNs), EtcdError.TOO_MANY_REQUESTS)
+          .compose(neededBytes -> reserveDiskAndSend(diskAtRisk ? neededBytes : 0));
     }
 
     /**
@@ -387,43 +391,44 @@ public final class Admission implements Proposals {
      * Returns the disk space that the command needs, or throws if it must be rejected. Runs on a
      * reader thread.
      */
-    private long measure(View view, Smallest smallest, long diskBytes, long nowNs) {
-      Refusals refusals = new Refusals(member.id, smallest);
+    private long measure(View view, ClusterLimits limits, long diskBytes, long nowNs) {
+      AdmissionErrors rejections = new AdmissionErrors(shared.id, limits);
       try (Snapshot snapshot = view.engine().snapshot()) {
-        Estimate estimate =
-            new Estimate(snapshot, smallest, smallest.deleteBytes(), diskBytes).add(footprint);
+        CostEstimate estimate =
+            new CostEstimate(snapshot, limits, limits.deleteBytes(), diskBytes).add(footprint);
         if (command.hasCompaction()) {
           estimate.addCompaction(command.getCompaction().getRevision());
         }
         if (!estimate.fits()) {
           throw estimate.exceedsHeap()
-              ? refusals.tooManyKeys(command, estimate.keys())
-              : refusals.tooLittleDisk(command, estimate.keys(), diskBytes);
+              ? rejections.tooManyKeys(command, estimate.keys())
+              : rejections.tooLittleDisk(command, estimate.keys(), diskBytes);
         }
         long fullLease =
-            leasesDue
-                ? member.fullLeases.find(footprint.puts(), view, snapshot, smallest, nowNs)
+            measuresLeases
+                ? shared.leaseSizeLimit.findFullLease(
+                    footprint.puts(), view, snapshot, limits, nowNs)
                 : 0;
         if (fullLease != 0) {
-          throw refusals.leaseFull(fullLease);
+          throw rejections.leaseFull(fullLease);
         }
         return estimate.diskBytes();
       }
     }
 
-    private Future<Outcome> admit(long diskBytes) {
+    private Future<Outcome> reserveDiskAndSend(long diskBytes) {
       if (diskBytes == 0) {
         return send();
       }
       Reservation reservation = capacity.reserve(diskBytes);
       if (reservation == null) { // Another command has taken the space in the meantime.
-        return judge(consensus.view());
+        return checkLimits(consensus.view());
       }
-      return send().onComplete(done -> reservation.endAfterProposal(consensus));
+      return send().onComplete(done -> reservation.releaseAfterProposal(consensus));
     }
 
     private EtcdException tooLittleDisk() {
-      return new Refusals(member.id, capacity.smallest())
+      return new AdmissionErrors(shared.id, capacity.limits())
           .tooLittleDisk(command, 0, capacity.availableDiskBytes());
     }
   }

@@ -9,7 +9,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.machine.View;
 import io.mooring.raft.Consensus;
-import io.mooring.read.StoreFigures;
+import io.mooring.read.StoreStats;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
@@ -42,7 +42,8 @@ public final class ClusterCapacity {
   public static final long UNLIMITED = Long.MAX_VALUE / 8;
 
   /** Number of local disk measurements after which an unresponsive member's report expires. */
-  static final long REPORT_LIFETIME = TimeUnit.SECONDS.toNanos(10) / DiskSpace.CHECK_INTERVAL_NS;
+  static final long REPORT_LIFETIME =
+      TimeUnit.SECONDS.toNanos(10) / DiskSpaceMonitor.CHECK_INTERVAL_NS;
 
   /**
    * The capacity assumed for a member that has raised the alarm but has not reported since this one
@@ -68,7 +69,7 @@ public final class ClusterCapacity {
   private final Queue<Reservation> reservations = new ConcurrentLinkedQueue<>();
   private final AtomicLong reservedBytes = new AtomicLong();
   private final AtomicLong measurements = new AtomicLong();
-  private final AtomicReference<Smallest> smallest;
+  private final AtomicReference<ClusterLimits> limits;
 
   private volatile long diskLimitBytes = UNLIMITED;
 
@@ -88,7 +89,7 @@ public final class ClusterCapacity {
    * @param diskIndex the last log index included in the measurements of both that disk and this
    *     member's
    */
-  record Smallest(
+  record ClusterLimits(
       long revisionBytes,
       boolean limitsDeletes,
       long heapMemberId,
@@ -110,7 +111,7 @@ public final class ClusterCapacity {
     }
 
     /** Whether space is so short that even single-key deletes must be checked. */
-    boolean countsEachDelete() {
+    boolean checksEveryDelete() {
       return diskFull || (heapShort() && deleteBytes < SMALL_REVISION_BYTES);
     }
   }
@@ -125,7 +126,7 @@ public final class ClusterCapacity {
     }
 
     /** Releases the reservation at the first measurement that includes {@code appliedIndex}. */
-    void endAt(long appliedIndex) {
+    void releaseAt(long appliedIndex) {
       index = appliedIndex;
     }
 
@@ -134,8 +135,8 @@ public final class ClusterCapacity {
      * higher of the commit index and the view's applied index, because a proposal that timed out
      * may be committed, and the view may be ahead of the status.
      */
-    void endAfterProposal(Consensus consensus) {
-      endAt(Math.max(consensus.status().commitIndex(), consensus.view().appliedIndex()));
+    void releaseAfterProposal(Consensus consensus) {
+      releaseAt(Math.max(consensus.status().commitIndex(), consensus.view().appliedIndex()));
     }
   }
 
@@ -159,7 +160,7 @@ public final class ClusterCapacity {
     this.unlentBytes = unlentBytes;
     this.view = view;
     reports.put(memberId, ownReport(UNLIMITED, false, 0));
-    smallest = new AtomicReference<>(combine());
+    limits = new AtomicReference<>(combine());
   }
 
   /**
@@ -169,7 +170,7 @@ public final class ClusterCapacity {
    * @param full whether even single-key deletes must be checked
    * @param appliedIndex an index that the engine had committed before the disk was measured
    */
-  public void measured(long diskBytes, boolean full, long appliedIndex) {
+  public void recordDiskMeasurement(long diskBytes, boolean full, long appliedIndex) {
     measurements.incrementAndGet();
     reports.put(memberId, ownReport(diskBytes, full, appliedIndex));
     update();
@@ -189,11 +190,11 @@ public final class ClusterCapacity {
 
   /**
    * Records how many more bytes of keys and values fit before this member's disk is full. The value
-   * is negative if the store must shrink. The next {@link #measured} call includes it in the
-   * report.
+   * is negative if the store must shrink. The next {@link #recordDiskMeasurement} call includes it
+   * in the report.
    */
-  void measuredRoom(long bytes) {
-    diskLimitBytes = Math.min(UNLIMITED, StoreFigures.liveBytes(view.get()) + bytes);
+  void recordDiskHeadroom(long bytes) {
+    diskLimitBytes = Math.min(UNLIMITED, StoreStats.liveBytes(view.get()) + bytes);
   }
 
   /**
@@ -242,18 +243,18 @@ public final class ClusterCapacity {
   }
 
   /** Returns how many more bytes of keys and values fit in this member's own store. */
-  public long ownRoomBytes() {
+  public long ownHeadroomBytes() {
     View now = view.get();
-    return Math.min(quota.limitBytes(now), diskLimitBytes) - StoreFigures.liveBytes(now);
+    return Math.min(quota.limitBytes(now), diskLimitBytes) - StoreStats.liveBytes(now);
   }
 
   /** Returns what this member reports to the others. */
-  public MemberCapacity own() {
+  public MemberCapacity ownCapacity() {
     return Objects.requireNonNull(reports.get(memberId)).capacity;
   }
 
   /** Records another member's report. */
-  public void reported(long otherId, MemberCapacity capacity) {
+  public void recordReport(long otherId, MemberCapacity capacity) {
     reports.put(otherId, new Report(capacity, measurements.get()));
     update();
   }
@@ -263,10 +264,10 @@ public final class ClusterCapacity {
    * measurement now includes.
    */
   private void update() {
-    smallest.updateAndGet(old -> combine());
-    long shownIndex = smallest().diskIndex;
+    limits.updateAndGet(old -> combine());
+    long measuredIndex = limits().diskIndex;
     for (Reservation oldest = reservations.peek();
-        oldest != null && oldest.index <= shownIndex;
+        oldest != null && oldest.index <= measuredIndex;
         oldest = reservations.peek()) {
       if (reservations.remove(oldest)) {
         reservedBytes.addAndGet(-oldest.bytes);
@@ -275,7 +276,7 @@ public final class ClusterCapacity {
   }
 
   /** Computes the lowest limits from all reports. Ties go to this member. */
-  private Smallest combine() {
+  private ClusterLimits combine() {
     View now = view.get();
     reports.keySet().removeIf(id -> id != memberId && now.members().get(id) == null);
     Map<Long, MemberCapacity> disks = new TreeMap<>();
@@ -293,7 +294,7 @@ public final class ClusterCapacity {
     long deleteId = memberId;
     boolean limitsDeletes = false;
     for (Map.Entry<Long, Report> each : reports.entrySet()) {
-      MemberCapacity capacity = inForce(each.getValue());
+      MemberCapacity capacity = effectiveCapacity(each.getValue());
       limitsDeletes |= !capacity.getHeapResident();
       long limitBytes = capacity.getRevisionLimitBytes();
       if (limitBytes < heapBytes) {
@@ -312,7 +313,7 @@ public final class ClusterCapacity {
         disks.put(each.getKey(), capacity);
       }
     }
-    MemberCapacity fullest = own();
+    MemberCapacity fullest = ownCapacity();
     long diskId = memberId;
     boolean full = false;
     long copiesBelow = 0;
@@ -325,8 +326,8 @@ public final class ClusterCapacity {
         diskId = each.getKey();
       }
     }
-    long shownIndex = Math.min(fullest.getDiskIndex(), own().getDiskIndex());
-    return new Smallest(
+    long measuredIndex = Math.min(fullest.getDiskIndex(), ownCapacity().getDiskIndex());
+    return new ClusterLimits(
         heapBytes,
         limitsDeletes,
         heapId,
@@ -338,14 +339,14 @@ public final class ClusterCapacity {
         full,
         copiesBelow,
         diskId,
-        shownIndex);
+        measuredIndex);
   }
 
   /**
    * Returns a recent report unchanged. For an expired one, returns only the limits that would
    * survive a restart of its member.
    */
-  private MemberCapacity inForce(Report report) {
+  private MemberCapacity effectiveCapacity(Report report) {
     MemberCapacity last = report.capacity;
     if (isRecent(report)) {
       return last;
@@ -390,7 +391,7 @@ public final class ClusterCapacity {
     if (report == null) {
       return StoreLimit.NONE;
     }
-    StoreLimit limit = reportedLimit(id, inForce(report));
+    StoreLimit limit = reportedLimit(id, effectiveCapacity(report));
     return raised || limit.bytes() > liveBytes ? limit : StoreLimit.NONE;
   }
 
@@ -407,15 +408,15 @@ public final class ClusterCapacity {
     return reports.size();
   }
 
-  Smallest smallest() {
-    return Objects.requireNonNull(smallest.get());
+  ClusterLimits limits() {
+    return Objects.requireNonNull(limits.get());
   }
 
   /** Returns the disk space available to a new command. */
   long availableDiskBytes() {
     long reserved =
         reservedBytes.get(); // read this first, because update() releases reservations last
-    return Math.max(0, smallest().diskBytes - reserved);
+    return Math.max(0, limits().diskBytes - reserved);
   }
 
   /** Reserves disk space, or returns null if not enough is available. */
@@ -423,7 +424,7 @@ public final class ClusterCapacity {
     long reserved;
     do {
       reserved = reservedBytes.get();
-      if (reserved + bytes > smallest().diskBytes) {
+      if (reserved + bytes > limits().diskBytes) {
         return null;
       }
     } while (!reservedBytes.compareAndSet(reserved, reserved + bytes));

@@ -2,8 +2,8 @@ package io.mooring.admission;
 
 import static io.mooring.admission.ClusterCapacity.UNLIMITED;
 
+import io.mooring.admission.ClusterCapacity.ClusterLimits;
 import io.mooring.admission.ClusterCapacity.Reservation;
-import io.mooring.admission.ClusterCapacity.Smallest;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Proposes the expiry of only those leases whose key deletions fit. The others are postponed and
  * come due again, so one large lease does not keep the rest alive. The heap is checked only while
- * it is short, because {@link FullLeases} otherwise keeps each lease small enough to expire.
+ * it is short, because {@link LeaseSizeLimit} otherwise keeps each lease small enough to expire.
  *
  * <p>Only a leader proposes an expiry, and it must not wait for an additional round trip (P22).
  * This class therefore uses the member's local view rather than a linearizable one. Confined to one
@@ -62,10 +62,10 @@ final class ExpiryAdmission implements Proposals {
   @Override
   public Future<Outcome> propose(Loop loop, Command command, long deadlineNs) {
     View view = consensus.view();
-    Smallest smallest = capacity.smallest();
+    ClusterLimits limits = capacity.limits();
     EngineState state = view.engine().base().state();
-    boolean diskAtRisk = Estimate.mostDiskBytes(state) > smallest.diskBytes();
-    boolean heapAtRisk = Estimate.mostHeapBytes(state) > heapBytesOfLease(smallest);
+    boolean diskAtRisk = CostEstimate.worstCaseDiskBytes(state) > limits.diskBytes();
+    boolean heapAtRisk = CostEstimate.worstCaseHeapBytes(state) > maxHeapBytesPerLease(limits);
     if (!diskAtRisk && !heapAtRisk) {
       return consensus.propose(loop, command, deadlineNs);
     }
@@ -77,12 +77,12 @@ final class ExpiryAdmission implements Proposals {
     long diskBytes = diskAtRisk ? capacity.availableDiskBytes() : UNLIMITED;
     return readers
         .submit(
-            loop, () -> measure(view, smallest, candidates, diskBytes), EtcdError.TOO_MANY_REQUESTS)
+            loop, () -> measure(view, limits, candidates, diskBytes), EtcdError.TOO_MANY_REQUESTS)
         .compose(
             fitting -> proposeFitting(loop, command, fitting, deadlineNs),
             // Busy reader threads must not keep leases alive if the disk has space (P22).
             cause ->
-                smallest.diskFull() || heapAtRisk
+                limits.diskFull() || heapAtRisk
                     ? Future.failedFuture(cause)
                     : consensus.propose(loop, command, deadlineNs));
   }
@@ -91,18 +91,18 @@ final class ExpiryAdmission implements Proposals {
    * Returns the heap available to one lease. The state machine expires a large lease in a separate
    * entry, so each lease may use the whole limit.
    */
-  private static long heapBytesOfLease(Smallest smallest) {
-    return smallest.heapShort() ? smallest.deleteBytes() : UNLIMITED;
+  private static long maxHeapBytesPerLease(ClusterLimits limits) {
+    return limits.heapShort() ? limits.deleteBytes() : UNLIMITED;
   }
 
   /** Runs on a reader thread. */
-  private static Fitting measure(View view, Smallest smallest, List<Long> ids, long diskBytes) {
+  private static Fitting measure(View view, ClusterLimits limits, List<Long> ids, long diskBytes) {
     List<Long> fitting = new ArrayList<>();
     long usedBytes = 0;
     try (Snapshot snapshot = view.engine().snapshot()) {
       for (long id : ids) {
-        Estimate lease =
-            new Estimate(snapshot, smallest, heapBytesOfLease(smallest), diskBytes - usedBytes);
+        CostEstimate lease =
+            new CostEstimate(snapshot, limits, maxHeapBytesPerLease(limits), diskBytes - usedBytes);
         if (lease.addLease(id).fits()) {
           fitting.add(id);
           usedBytes += diskBytes == UNLIMITED ? 0 : lease.diskBytes();
@@ -119,7 +119,7 @@ final class ExpiryAdmission implements Proposals {
       postpone(loop, expiry.getIdsList(), fitting.ids);
       if (fitting.ids.isEmpty()) {
         return Future.failedFuture(
-            new Refusals(memberId, capacity.smallest())
+            new AdmissionErrors(memberId, capacity.limits())
                 .tooLittleDisk(command, 0, capacity.availableDiskBytes()));
       }
     }
@@ -136,7 +136,7 @@ final class ExpiryAdmission implements Proposals {
     }
     return consensus
         .propose(loop, admitted, deadlineNs)
-        .onComplete(done -> reservation.endAfterProposal(consensus));
+        .onComplete(done -> reservation.releaseAfterProposal(consensus));
   }
 
   private void postpone(Loop loop, List<Long> expired, List<Long> fitting) {

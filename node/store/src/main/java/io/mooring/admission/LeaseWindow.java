@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
- * Limits the keys in flight to large leases, because {@link FullLeases} can measure only what has
- * been applied. Additional writes wait in arrival order.
+ * Limits the keys in flight to large leases, because {@link LeaseSizeLimit} can measure only what
+ * has been applied. Additional writes wait in arrival order.
  *
  * <p>This is a sliding window: a write leaves it only after all earlier writes have. While one
  * write's lease is being measured, at most one window of writes can overtake it, however long the
@@ -30,13 +30,13 @@ final class LeaseWindow {
    */
   private static final long MAX_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
 
-  private static final class Place {
+  private static final class Slot {
     final long bytes;
     final long windowBytes;
     final Promise<Void> entered;
     volatile boolean ended;
 
-    Place(long bytes, long windowBytes, Promise<Void> entered) {
+    Slot(long bytes, long windowBytes, Promise<Void> entered) {
       this.bytes = bytes;
       this.windowBytes = windowBytes;
       this.entered = entered;
@@ -44,7 +44,7 @@ final class LeaseWindow {
   }
 
   /** Bounded, because each waiting write is an open call and the number of calls is limited. */
-  private final Queue<Place> waiting = new ConcurrentLinkedQueue<>();
+  private final Queue<Slot> waiting = new ConcurrentLinkedQueue<>();
 
   /**
    * The thread that increments this from 0 slides the window, including on behalf of threads that
@@ -53,7 +53,7 @@ final class LeaseWindow {
   private final AtomicInteger slidesDue = new AtomicInteger();
 
   // Confined to the thread that is sliding the window.
-  private final Deque<Place> inside = new ArrayDeque<>();
+  private final Deque<Slot> inside = new ArrayDeque<>();
   private long insideBytes;
 
   /**
@@ -64,11 +64,10 @@ final class LeaseWindow {
    */
   <T> Future<T> run(Loop loop, long bytes, long windowBytes, Supplier<Future<T>> write) {
     long arrivedNs = loop.nowNs();
-    Place place = new Place(bytes, windowBytes, loop.promise());
-    waiting.add(place);
+    Slot slot = new Slot(bytes, windowBytes, loop.promise());
+    waiting.add(slot);
     slide();
-    return place
-        .entered
+    return slot.entered
         .future()
         .compose(
             entered ->
@@ -76,11 +75,11 @@ final class LeaseWindow {
                     ? Future.<T>failedFuture(BackPressure.Reason.LARGE_LEASE.exception())
                     : write.get())
         // Leave in a new task, so that a long queue of rejections does not hog the loop.
-        .andThen(done -> loop.execute(() -> leave(place)));
+        .andThen(done -> loop.execute(() -> leave(slot)));
   }
 
-  private void leave(Place place) {
-    place.ended = true;
+  private void leave(Slot slot) {
+    slot.ended = true;
     slide();
   }
 
@@ -93,7 +92,7 @@ final class LeaseWindow {
         insideBytes -= inside.removeFirst().bytes;
       }
       while (!waiting.isEmpty() && fits(waiting.element())) {
-        Place next = waiting.remove();
+        Slot next = waiting.remove();
         inside.add(next);
         insideBytes += next.bytes;
         next.entered.complete();
@@ -101,7 +100,7 @@ final class LeaseWindow {
     } while (slidesDue.decrementAndGet() > 0);
   }
 
-  private boolean fits(Place place) {
-    return inside.isEmpty() || insideBytes + place.bytes <= place.windowBytes;
+  private boolean fits(Slot slot) {
+    return inside.isEmpty() || insideBytes + slot.bytes <= slot.windowBytes;
   }
 }

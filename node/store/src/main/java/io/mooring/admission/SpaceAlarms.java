@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>its own alarm, once its disks have space and part of its quota has been free for {@link
- *       #ROOM_NS};
+ *       #CLEAR_DELAY_NS};
  *   <li>while it is the leader, the alarms of members that were removed, or that for {@link
  *       #UNREACHABLE_NS} have been unreachable or too far behind to have their own alarm in their
  *       log. Those members cannot clear it themselves, and will raise it again if they return with
@@ -50,13 +50,14 @@ public final class SpaceAlarms extends Periodic {
    * How long space must be available before a member clears its own alarm. Scripts written for etcd
    * compact, defragment and then disarm, and expect the alarm to still be there.
    */
-  static final long ROOM_NS = 1_000_000_000;
+  static final long CLEAR_DELAY_NS = 1_000_000_000;
 
   /**
-   * A defragmentation restarts the {@link #ROOM_NS} delay until space has been available for this
-   * long. The alarm thus outlasts a short defragmentation, but a long one doesn't block writes.
+   * A defragmentation restarts the {@link #CLEAR_DELAY_NS} delay until space has been available for
+   * this long. The alarm thus outlasts a short defragmentation, but a long one doesn't block
+   * writes.
    */
-  static final long ROOM_WHILE_DEFRAGMENTING_NS = 5_000_000_000L;
+  static final long DEFRAGMENTING_CLEAR_DELAY_NS = 5_000_000_000L;
 
   /** How long a member must be unreachable or lagging before its alarm is cleared. */
   static final long UNREACHABLE_NS = 10_000_000_000L;
@@ -67,7 +68,7 @@ public final class SpaceAlarms extends Periodic {
    * alarm flap. A small quota therefore needs a larger fraction: space for {@link
    * Limits#REQUEST_BYTES}, up to half of the quota.
    */
-  static final long FREE_SHARE = 16;
+  static final long CLEAR_MARGIN_DIVISOR = 16;
 
   private final Loop loop;
   private final Consensus consensus;
@@ -83,7 +84,7 @@ public final class SpaceAlarms extends Periodic {
    * For each member with an alarm, since when the alarm has appeared obsolete: because this member
    * has space again, or because that other member is unreachable or lagging.
    */
-  private final Map<Long, Long> overSinceNs = new HashMap<>();
+  private final Map<Long, Long> obsoleteSinceNs = new HashMap<>();
 
   /** For each member with an alarm, the applied index at which this member first saw the alarm. */
   private final Map<Long, Long> raisedAtIndex = new HashMap<>();
@@ -93,7 +94,7 @@ public final class SpaceAlarms extends Periodic {
    */
   private int inFlight;
 
-  /** Checks remaining until {@link #ROOM_NS} has passed since the last defragmentation. */
+  /** Checks remaining until {@link #CLEAR_DELAY_NS} has passed since the last defragmentation. */
   private long checksAfterDefragmentation;
 
   /** Whether this member's alarm was raised at the last check. */
@@ -133,7 +134,7 @@ public final class SpaceAlarms extends Periodic {
   protected void tick() {
     checksAfterDefragmentation =
         defragmenting.getAsBoolean()
-            ? ROOM_NS / CHECK_INTERVAL_NS
+            ? CLEAR_DELAY_NS / CHECK_INTERVAL_NS
             : Math.max(0, checksAfterDefragmentation - 1);
     View view = consensus.view();
     boolean quotaReached = quotaBytes > 0 && usedBytes.getAsLong() >= quotaBytes;
@@ -141,28 +142,28 @@ public final class SpaceAlarms extends Periodic {
     if (inFlight == 0 && !raised && (quotaReached || diskFull.getAsBoolean())) {
       propose(memberId, AlarmAction.ACTIVATE);
     }
-    report(raised);
+    logQuotaAlarm(raised);
     raisedAtIndex.keySet().removeIf(id -> !view.alarms().contains(alarmOf(id)));
     if (!view.alarms().noSpace()) {
-      overSinceNs.clear();
+      obsoleteSinceNs.clear();
       return;
     }
     if (inFlight > 0) {
       return;
     }
     for (AlarmMember alarm : view.alarms().list(AlarmType.NOSPACE)) {
-      if (isOver(view, alarm.getMemberID())) {
+      if (shouldClear(view, alarm.getMemberID())) {
         propose(alarm.getMemberID(), AlarmAction.DEACTIVATE);
       }
     }
   }
 
   /**
-   * Logs a warning if the quota caused this member's alarm. {@link DiskSpace} logs one if a disk
-   * did.
+   * Logs a warning if the quota caused this member's alarm. {@link DiskSpaceMonitor} logs one if a
+   * disk did.
    */
-  private void report(boolean raised) {
-    if (raised && !reported && !diskFull.getAsBoolean() && !hasRoom()) {
+  private void logQuotaAlarm(boolean raised) {
+    if (raised && !reported && !diskFull.getAsBoolean() && !hasSpace()) {
       LOG.warn(
           "storage quota exceeded ({} of {} bytes used); raising the NOSPACE alarm, so all members"
               + " reject writes that need space. Delete keys and compact, or increase"
@@ -173,10 +174,11 @@ public final class SpaceAlarms extends Periodic {
     reported = raised;
   }
 
-  private boolean isOver(View view, long raisedBy) {
+  private boolean shouldClear(View view, long raisedBy) {
     if (raisedBy == memberId) {
-      long periodNs = checksAfterDefragmentation > 0 ? ROOM_WHILE_DEFRAGMENTING_NS : ROOM_NS;
-      return lasts(raisedBy, hasRoom(), periodNs);
+      long periodNs =
+          checksAfterDefragmentation > 0 ? DEFRAGMENTING_CLEAR_DELAY_NS : CLEAR_DELAY_NS;
+      return hasPersisted(raisedBy, hasSpace(), periodNs);
     }
     boolean leads = consensus.status().leaderId() == memberId;
     if (leads && view.members().wasRemoved(raisedBy)) {
@@ -186,7 +188,8 @@ public final class SpaceAlarms extends Periodic {
     long matchIndex = links.matchIndex(raisedBy);
     boolean lagging = matchIndex != MemberLinks.UNKNOWN && matchIndex < raisedAt;
     boolean absent = lagging || links.connectedNs(raisedBy) < 0;
-    return lasts(raisedBy, leads && view.members().get(raisedBy) != null && absent, UNREACHABLE_NS);
+    return hasPersisted(
+        raisedBy, leads && view.members().get(raisedBy) != null && absent, UNREACHABLE_NS);
   }
 
   static AlarmMember alarmOf(long memberId) {
@@ -197,23 +200,24 @@ public final class SpaceAlarms extends Periodic {
    * Whether {@code sign}, which suggests that an alarm is obsolete, has been true at every check
    * for {@code periodNs}.
    */
-  private boolean lasts(long raisedBy, boolean sign, long periodNs) {
+  private boolean hasPersisted(long raisedBy, boolean sign, long periodNs) {
     if (!sign) {
-      overSinceNs.remove(raisedBy);
+      obsoleteSinceNs.remove(raisedBy);
       return false;
     }
     long nowNs = loop.nowNs();
-    return nowNs - overSinceNs.computeIfAbsent(raisedBy, first -> nowNs) >= periodNs;
+    return nowNs - obsoleteSinceNs.computeIfAbsent(raisedBy, first -> nowNs) >= periodNs;
   }
 
-  private boolean hasRoom() {
+  private boolean hasSpace() {
     return !diskFull.getAsBoolean()
         && (quotaBytes == 0 || usedBytes.getAsLong() < quotaBytes - freeBytesToClear(quotaBytes));
   }
 
   /** Returns how much of a quota must be free before its alarm is cleared. */
   static long freeBytesToClear(long quotaBytes) {
-    return Math.min(Math.max(quotaBytes / FREE_SHARE, Limits.REQUEST_BYTES), quotaBytes / 2);
+    return Math.min(
+        Math.max(quotaBytes / CLEAR_MARGIN_DIVISOR, Limits.REQUEST_BYTES), quotaBytes / 2);
   }
 
   /** Proposes raising or clearing an alarm. If the proposal is lost, a later check retries it. */

@@ -9,7 +9,7 @@ import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 import io.mooring.eventloop.ClientShares;
 import io.mooring.machine.View;
-import io.mooring.read.StoreFigures;
+import io.mooring.read.StoreStats;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,7 +75,7 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
     if (heapBytes == 0) {
       return limitBytes;
     }
-    long storeBytes = StoreFigures.liveBytes(view);
+    long storeBytes = StoreStats.liveBytes(view);
     long usedHeapBytes = view.engine().stats().heapBytes();
     double bytesPerHeap = (storeBytes + PRIOR_BYTES) / (usedHeapBytes + PRIOR_BYTES);
     return Math.min(limitBytes, storeBytes + (long) (freeHeapBytes(view) * bytesPerHeap));
@@ -87,11 +87,11 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
    */
   public long usedBytes(View view) {
     if (heapBytes == 0) {
-      return StoreFigures.liveBytes(view);
+      return StoreStats.liveBytes(view);
     }
     long freeBytes = freeHeapBytes(view);
     if (liveBytes > 0) {
-      freeBytes = Math.min(freeBytes, liveBytes - StoreFigures.liveBytes(view));
+      freeBytes = Math.min(freeBytes, liveBytes - StoreStats.liveBytes(view));
     }
     return bytes() - freeBytes;
   }
@@ -108,7 +108,7 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
    * Returns the error for a write that does not fit. If borrowed memory is the cause, the error
    * names the client that uses the most.
    */
-  WireError refusal(View view) {
+  WireError noSpaceError(View view) {
     long lentBytes = lentBytes();
     if (clients == null || lentBytes == 0 || freeHeapBytes(view) > Limits.REQUEST_BYTES) {
       return EtcdError.NO_SPACE;

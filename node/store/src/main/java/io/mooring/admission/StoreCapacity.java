@@ -2,7 +2,7 @@ package io.mooring.admission;
 
 import io.mooring.base.Resources;
 import io.mooring.machine.View;
-import io.mooring.read.StoreFigures;
+import io.mooring.read.StoreStats;
 import java.util.function.LongSupplier;
 
 /**
@@ -30,7 +30,7 @@ public record StoreCapacity(SpaceQuota quota, LongSupplier spareDiskBytes, Resou
     long diskBytes =
         spareBytes == Long.MAX_VALUE
             ? Long.MAX_VALUE
-            : StoreFigures.of(view).allocatedBytes() + spareBytes;
+            : StoreStats.of(view).allocatedBytes() + spareBytes;
     if (view.engine().base().heapResident()) {
       return Math.min(diskBytes, resources.heapBytes());
     }
@@ -39,6 +39,6 @@ public record StoreCapacity(SpaceQuota quota, LongSupplier spareDiskBytes, Resou
 
   /** Returns the usage that counts toward {@link #limitBytes}. */
   public long usedBytes(View view) {
-    return quota.bytes() > 0 ? quota.usedBytes(view) : StoreFigures.of(view).inUseBytes();
+    return quota.bytes() > 0 ? quota.usedBytes(view) : StoreStats.of(view).inUseBytes();
   }
 }

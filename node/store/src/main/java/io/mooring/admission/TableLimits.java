@@ -1,6 +1,6 @@
 package io.mooring.admission;
 
-import io.mooring.admission.ClusterCapacity.Smallest;
+import io.mooring.admission.ClusterCapacity.ClusterLimits;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.MooringError;
 import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
@@ -58,8 +58,10 @@ public final class TableLimits {
   /** The minimum for each limit, even if the revision limit is tiny. */
   private static final long MIN_BYTES = 1 << 20;
 
-  /** A grant with a {@link Reserve.Claim} may exceed the limit by the limit divided by this. */
-  private static final int CLAIM_PART = 16;
+  /**
+   * A grant with a {@link NoSpaceBypass.Claim} may exceed the limit by the limit divided by this.
+   */
+  private static final int CLAIM_DIVISOR = 16;
 
   /** A password hash up to this size replaces one of about the same size. bcrypt needs 80. */
   private static final int PASSWORD_HASH_BYTES = 256;
@@ -88,11 +90,11 @@ public final class TableLimits {
 
   /** Returns the error for a command that would grow a table beyond its limit, or null. */
   @Nullable EtcdException check(
-      Command command, Reserve.Claim claim, View view, Smallest smallest, Loop loop) {
+      Command command, NoSpaceBypass.Claim claim, View view, ClusterLimits limits, Loop loop) {
     String details =
         switch (command.getBodyCase()) {
-          case LEASE_GRANT -> checkLeases(view.leases().size(), claim, smallest);
-          case AUTH -> checkAuth(command.getAuth(), view.auth(), smallest);
+          case LEASE_GRANT -> checkLeases(view.leases().size(), claim, limits);
+          case AUTH -> checkAuth(command.getAuth(), view.auth(), limits);
           case ALARM -> checkAlarms(command, view);
           case ADD_MEMBER ->
               checkMembers(view.members(), 0, command.getAddMember().getPeerUrlsList());
@@ -112,28 +114,29 @@ public final class TableLimits {
     return MooringError.TOO_LITTLE_SPACE.error("the heap for " + details).exception();
   }
 
-  private @Nullable String checkLeases(long count, Reserve.Claim claim, Smallest smallest) {
-    long revisionBytes = smallest.diskEngineRevisionBytes();
+  private @Nullable String checkLeases(
+      long count, NoSpaceBypass.Claim claim, ClusterLimits limits) {
+    long revisionBytes = limits.diskEngineRevisionBytes();
     long limit = bytes(revisionBytes, LEASE_UNITS) / LEASE_BYTES;
-    if (count >= (claim == Reserve.Claim.NONE ? limit : limit + limit / CLAIM_PART)) {
+    if (count >= (claim == NoSpaceBypass.Claim.NONE ? limit : limit + limit / CLAIM_DIVISOR)) {
       return "leases: the limit is "
           + limit
           + "; revoke unused leases, attach several keys to one lease, or raise -Xmx on all members"
-          + new Refusals(memberId, smallest).limitOf(smallest.diskEngineMemberId());
+          + new AdmissionErrors(memberId, limits).limitedBySuffix(limits.diskEngineMemberId());
     }
     boolean borrows = count * LEASE_BYTES >= bytes(revisionBytes, FREE_UNITS);
-    boolean heapShort = smallest.deleteBytes() < bytes(smallest.revisionBytes(), DELETE_UNITS);
-    if (borrows && heapShort && claim == Reserve.Claim.NONE) {
+    boolean heapShort = limits.deleteBytes() < bytes(limits.revisionBytes(), DELETE_UNITS);
+    if (borrows && heapShort && claim == NoSpaceBypass.Claim.NONE) {
       return "leases: clients and "
           + count
           + " leases are using it; revoke unused leases, close unused watchers and connections, or"
           + " raise -Xmx on all members"
-          + new Refusals(memberId, smallest).limitOf(smallest.deleteMemberId());
+          + new AdmissionErrors(memberId, limits).limitedBySuffix(limits.deleteMemberId());
     }
     return null;
   }
 
-  private @Nullable String checkAuth(AuthCommand command, AuthTable auth, Smallest smallest) {
+  private @Nullable String checkAuth(AuthCommand command, AuthTable auth, ClusterLimits limits) {
     boolean grows =
         switch (command.getBodyCase()) {
           case USER_ADD, USER_GRANT_ROLE, ROLE_ADD, ROLE_GRANT_PERMISSION -> true;
@@ -141,14 +144,14 @@ public final class TableLimits {
               command.getUserChangePassword().getHashedPassword().length() > PASSWORD_HASH_BYTES;
           default -> false;
         };
-    long limitBytes = bytes(smallest.revisionBytes(), AUTH_UNITS);
+    long limitBytes = bytes(limits.revisionBytes(), AUTH_UNITS);
     if (!grows || auth.heapBytes() + command.getSerializedSize() <= limitBytes) {
       return null;
     }
     return "users and roles: the limit is "
         + (limitBytes >> 10)
         + " KiB; delete unused users, roles or permissions, or raise -Xmx on all members"
-        + new Refusals(memberId, smallest).limitOf(smallest.heapMemberId());
+        + new AdmissionErrors(memberId, limits).limitedBySuffix(limits.heapMemberId());
   }
 
   private static @Nullable String checkAlarms(Command command, View view) {

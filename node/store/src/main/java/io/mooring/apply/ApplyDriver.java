@@ -29,7 +29,7 @@ import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.raft.AppliedListener;
 import io.mooring.raft.Applier;
 import io.mooring.raft.CommandEntry;
-import io.mooring.raft.Committed;
+import io.mooring.raft.CommittedBatch;
 import io.mooring.raft.core.Entry;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -123,7 +123,7 @@ public final class ApplyDriver implements Applier {
   private final PinRegistry pins;
   private final AppliedListener listener;
   private final FatalHandler fatal;
-  private final Mailbox<Committed> mailbox;
+  private final Mailbox<CommittedBatch> mailbox;
   private final List<EventSink> eventSinks = new CopyOnWriteArrayList<>();
   private final List<LeaseSink> leaseSinks = new CopyOnWriteArrayList<>();
 
@@ -227,7 +227,7 @@ public final class ApplyDriver implements Applier {
   }
 
   @Override
-  public void apply(Committed committed) {
+  public void apply(CommittedBatch committed) {
     Check.that(mailbox.offer(committed), "too many committed entries are queued (R28)");
   }
 
@@ -243,7 +243,7 @@ public final class ApplyDriver implements Applier {
                   if (engine.maintain()) {
                     scheduleMaintenance();
                   }
-                  release(revision);
+                  releaseCompactionWaiters(revision);
                 }));
   }
 
@@ -251,7 +251,7 @@ public final class ApplyDriver implements Applier {
    * Called when the engine has written buffered data to disk. Maintenance then frees the buffers,
    * even if no other commit follows. Any thread.
    */
-  public void wrote() {
+  public void onEngineFlushed() {
     loop.execute(() -> guarded(this::scheduleMaintenance));
   }
 
@@ -262,15 +262,15 @@ public final class ApplyDriver implements Applier {
    * @param caller the loop on which the future completes
    * @return the snapshot, which the caller must close; fails if the engine cannot open one now
    */
-  public Future<ViewSnapshot> freeze(Loop caller) {
+  public Future<ViewSnapshot> takeSnapshot(Loop caller) {
     Reply<ViewSnapshot> reply = Reply.on(caller);
-    loop.execute(() -> guarded(() -> freeze(reply)));
+    loop.execute(() -> guarded(() -> takeSnapshot(reply)));
     return reply.promise().future();
   }
 
-  private void freeze(Reply<ViewSnapshot> reply) {
+  private void takeSnapshot(Reply<ViewSnapshot> reply) {
     if (largeDeletes.isRunning()) {
-      largeDeletes.holdRead(() -> freeze(reply));
+      largeDeletes.deferRead(() -> takeSnapshot(reply));
       return;
     }
     try {
@@ -309,7 +309,7 @@ public final class ApplyDriver implements Applier {
           machine = restored;
           engine = next;
           publish(null);
-          release(engine.reclaimedRevision());
+          releaseCompactionWaiters(engine.reclaimedRevision());
           scheduleMaintenance();
           replies.succeed(reply, view);
           replies.flush();
@@ -337,7 +337,7 @@ public final class ApplyDriver implements Applier {
                   && engine.state().revision() == machine.revision(),
               "a copy of the engine and the machine differ (M11)");
           publish(null);
-          release(engine.reclaimedRevision());
+          releaseCompactionWaiters(engine.reclaimedRevision());
           scheduleMaintenance();
           replies.succeed(reply, view);
           replies.flush();
@@ -371,22 +371,22 @@ public final class ApplyDriver implements Applier {
    * Any thread.
    */
   private void onRealEngine(Runnable step) {
-    loop.execute(() -> guarded(() -> runOrHold(step)));
+    loop.execute(() -> guarded(() -> runOrDefer(step)));
   }
 
-  private void runOrHold(Runnable step) {
+  private void runOrDefer(Runnable step) {
     if (largeDeletes.isRunning()) {
-      largeDeletes.hold(() -> runOrHold(step));
+      largeDeletes.defer(() -> runOrDefer(step));
     } else {
       step.run();
     }
   }
 
-  private void receive(List<Committed> turn) {
+  private void receive(List<CommittedBatch> turn) {
     guarded(
         () -> {
           prefetcher.beginTurn(turn, engine, anySinkWantsPrevious());
-          for (Committed committed : turn) {
+          for (CommittedBatch committed : turn) {
             applyAll(committed);
           }
           prefetcher.endTurn();
@@ -394,7 +394,7 @@ public final class ApplyDriver implements Applier {
         });
   }
 
-  private void applyAll(Committed committed) {
+  private void applyAll(CommittedBatch committed) {
     List<Entry> entries = committed.entries();
     for (int i = 0; i < entries.size(); i++) {
       Entry entry = entries.get(i);
@@ -406,8 +406,8 @@ public final class ApplyDriver implements Applier {
         continue;
       }
       if (!tryApply(entry, reply)) {
-        Committed rest = committed.from(i);
-        largeDeletes.hold(() -> receive(List.of(rest)));
+        CommittedBatch rest = committed.from(i);
+        largeDeletes.defer(() -> receive(List.of(rest)));
         return;
       }
       if (batchEntries >= MAX_COMMIT_ENTRIES
@@ -450,7 +450,7 @@ public final class ApplyDriver implements Applier {
       machine.skip(entry.index(), entry.term());
       recordConfiguration(entry, true);
     } else {
-      answer(command, execute(open, entry, command, reply), reply);
+      respond(command, execute(open, entry, command, reply), reply);
     }
   }
 
@@ -462,9 +462,9 @@ public final class ApplyDriver implements Applier {
     Outcome outcome = machine.apply(open, entry.index(), entry.term(), command, effects, budget);
     long tookNs = loop.nowNs() - beganNs;
     batchBytes += budget.spentBytes();
-    meter.applied(command.getBodyCase(), outcome.refusal() == null, tookNs);
+    meter.applied(command.getBodyCase(), outcome.rejection() == null, tookNs);
     if (tookNs > slowNs) {
-      meter.slow.increment();
+      meter.slowCommands.increment();
       // This command delayed the later ones, so log it to explain their latency.
       LOG.warn(
           "applying entry {}, a {} of {} bytes, took {} ms",
@@ -473,11 +473,11 @@ public final class ApplyDriver implements Applier {
           entry.data().length,
           TimeUnit.NANOSECONDS.toMillis(tookNs));
     }
-    recordConfiguration(entry, outcome.refusal() == null);
+    recordConfiguration(entry, outcome.rejection() == null);
     return outcome;
   }
 
-  private void answer(Command command, Outcome outcome, @Nullable Reply<Outcome> reply) {
+  private void respond(Command command, Outcome outcome, @Nullable Reply<Outcome> reply) {
     if (reply == null) {
       return;
     }
@@ -514,7 +514,7 @@ public final class ApplyDriver implements Applier {
    * in etcd, this also applies if the revision was already compacted.
    */
   private void replyWhenReclaimed(long revision, Reply<Outcome> reply, Outcome outcome) {
-    boolean waits = outcome.refusal() == null || outcome.refusal() == EtcdError.COMPACTED;
+    boolean waits = outcome.rejection() == null || outcome.rejection() == EtcdError.COMPACTED;
     // The store starts at revision 1, so there is nothing to remove below it.
     if (waits && revision > 1) {
       compactionWaiters.add(revision, reply, outcome);
@@ -556,7 +556,7 @@ public final class ApplyDriver implements Applier {
     Check.that(state.appliedIndex() == machine.appliedIndex(), "engine and machine differ (S9)");
     Check.that(state.revision() == machine.revision(), "engine and machine differ (M11)");
     publish(unlisted);
-    release(engine.reclaimedRevision());
+    releaseCompactionWaiters(engine.reclaimedRevision());
     scheduleMaintenance();
   }
 
@@ -602,7 +602,7 @@ public final class ApplyDriver implements Applier {
     return false;
   }
 
-  private void release(long reclaimedRevision) {
+  private void releaseCompactionWaiters(long reclaimedRevision) {
     meter.reclaimed(reclaimedRevision, loop.nowNs());
     if (!compactionWaiters.isEmpty()) {
       compactionWaiters.release(reclaimedRevision);
@@ -620,7 +620,7 @@ public final class ApplyDriver implements Applier {
   private void maintain() {
     maintaining = false;
     boolean more = engine.maintain();
-    release(engine.reclaimedRevision());
+    releaseCompactionWaiters(engine.reclaimedRevision());
     reclaimRetry.cancel();
     if (more) {
       scheduleMaintenance();
@@ -661,8 +661,8 @@ public final class ApplyDriver implements Applier {
     }
 
     @Override
-    public void answer(Command command, Outcome outcome, @Nullable Reply<Outcome> reply) {
-      ApplyDriver.this.answer(command, outcome, reply);
+    public void respond(Command command, Outcome outcome, @Nullable Reply<Outcome> reply) {
+      ApplyDriver.this.respond(command, outcome, reply);
     }
 
     @Override
@@ -744,9 +744,9 @@ public final class ApplyDriver implements Applier {
       }
     }
 
-    void failAll(WireError refusal) {
+    void failAll(WireError rejection) {
       for (Waiting one : waiting) {
-        replies.fail(one.reply(), refusal.exception());
+        replies.fail(one.reply(), rejection.exception());
       }
       waiting.clear();
     }

@@ -18,7 +18,7 @@ public final class ApplyMeter {
       new EnumMap<>(Command.BodyCase.class);
 
   /** The number of commands that took longer than {@link ApplyDriver.Settings#slowNs}. */
-  public final LongAdder slow = new LongAdder();
+  public final LongAdder slowCommands = new LongAdder();
 
   /** The total size of the keys and values put since startup. */
   public final LongAdder putBytes = new LongAdder();

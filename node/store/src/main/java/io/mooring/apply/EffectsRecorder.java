@@ -3,8 +3,8 @@ package io.mooring.apply;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.IssueToken;
 import io.mooring.base.MemoryAccount;
+import io.mooring.machine.CommandFootprint;
 import io.mooring.machine.Effects;
-import io.mooring.machine.Footprint;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -103,7 +103,7 @@ final class EffectsRecorder implements Effects {
       byte @Nullable [] previous,
       boolean previousKnown) {
     eventsAt(revision).add(ChangeEvent.put(key, payload, previous, previousKnown));
-    changeBytes += Footprint.CHANGE_BYTES + key.length + payload.length;
+    changeBytes += CommandFootprint.CHANGE_BYTES + key.length + payload.length;
     putBytes += key.length + payload.length;
     countPrevious(previous);
   }
@@ -114,7 +114,7 @@ final class EffectsRecorder implements Effects {
     if (currentCause.kind() == DeleteCause.Kind.UNKNOWN) {
       currentCause = deleteCause();
     }
-    changeBytes += Footprint.CHANGE_BYTES + key.length;
+    changeBytes += CommandFootprint.CHANGE_BYTES + key.length;
     countPrevious(previous);
   }
 

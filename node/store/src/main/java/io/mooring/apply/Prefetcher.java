@@ -9,10 +9,10 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.machine.CommandCodec;
-import io.mooring.machine.Footprint;
+import io.mooring.machine.CommandFootprint;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.raft.Committed;
+import io.mooring.raft.CommittedBatch;
 import io.mooring.raft.core.Entry;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -76,12 +76,12 @@ public final class Prefetcher {
    *
    * @param allValues whether watchers want the previous values
    */
-  void beginTurn(List<Committed> turn, MvccEngine engine, boolean allValues) {
+  void beginTurn(List<CommittedBatch> turn, MvccEngine engine, boolean allValues) {
     if (!engine.base().isCold()) {
       return;
     }
     Deque<Read> reads = new ConcurrentLinkedDeque<>();
-    for (Committed committed : turn) {
+    for (CommittedBatch committed : turn) {
       for (Entry entry : committed.entries()) {
         if (entry.kind() == Entry.Kind.COMMAND) {
           forEachKey(CommandCodec.decode(entry.data()), reads::add);
@@ -157,7 +157,8 @@ public final class Prefetcher {
 
   private static Read readOfLease(long id) {
     return new Group(
-        snapshot -> LeaseRows.attachedKeys(snapshot, id, LeaseRows.nothing(), GROUP_KEYS), false);
+        snapshot -> LeaseRows.attachedKeys(snapshot, id, LeaseRows.emptyValue(), GROUP_KEYS),
+        false);
   }
 
   /**
@@ -165,12 +166,12 @@ public final class Prefetcher {
    * member executes them.
    */
   static void forEachKey(Command command, Consumer<Read> visitor) {
-    Footprint footprint = Footprint.of(command);
+    CommandFootprint footprint = CommandFootprint.of(command);
     for (Compare compare : footprint.compares()) {
       visitor.accept(new Key(compare.getKey(), compare.getTarget() == Compare.CompareTarget.VALUE));
     }
     footprint.puts().forEach(put -> visitor.accept(readOf(put)));
     footprint.deletes().forEach(delete -> visitor.accept(readOf(delete)));
-    footprint.endedLeases().forEach(id -> visitor.accept(readOfLease(id)));
+    footprint.revokedLeases().forEach(id -> visitor.accept(readOfLease(id)));
   }
 }

@@ -6,7 +6,7 @@ import io.mooring.api.error.MooringError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.internalpb.Command;
-import io.mooring.background.HistoryBudget.Drop;
+import io.mooring.background.HistoryBudget.RequiredCompaction;
 import io.mooring.base.LogThrottle;
 import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.Clock;
@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
  * <p>With a {@link HistoryBudget}, it also compacts whenever the history no longer fits, in either
  * mode and even if no retention is set.
  *
- * <p>With a {@link SampleFile}, the retention period continues across restarts instead of starting
- * over.
+ * <p>With a {@link CompactionSampleFile}, the retention period continues across restarts instead of
+ * starting over.
  *
  * <p>No revision is compacted twice. Failures are logged and retried. Runs on the background event
  * loop.
@@ -78,11 +78,11 @@ public final class AutoCompaction {
   private final long retention;
 
   private final ArrayDeque<Long> samples = new ArrayDeque<>();
-  private @Nullable SampleFile file;
+  private @Nullable CompactionSampleFile file;
   private long lastCompactionNs;
 
   /** Minimum time between the last compaction and the next. */
-  private long pauseNs;
+  private long minIntervalNs;
 
   private long lastRevision;
 
@@ -95,10 +95,10 @@ public final class AutoCompaction {
   /** Completes when the last check has finished compacting and saving its samples. */
   private Future<?> checking = Future.succeededFuture();
 
-  private @Nullable HistoryReach reach;
+  private @Nullable HistoryAge historyAge;
   private @Nullable Periodic spaceTimer;
-  private final LogThrottle spaceLines = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
-  private final LogThrottle spaceWarnings = new LogThrottle(TimeUnit.SECONDS.toNanos(10));
+  private final LogThrottle spaceInfoThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
+  private final LogThrottle spaceWarningThrottle = new LogThrottle(TimeUnit.SECONDS.toNanos(10));
   private final LongAdder spaceCompactions = new LongAdder();
 
   /** The term of the space check in progress; 0 if there is none. */
@@ -146,17 +146,17 @@ public final class AutoCompaction {
   }
 
   /** Also compacts the oldest history when it exceeds the budget. Call before {@link #start}. */
-  public AutoCompaction within(HistoryBudget budget) {
+  public AutoCompaction withBudget(HistoryBudget budget) {
     spaceTimer = Periodic.of(loop, SPACE_INTERVAL_NS, () -> checkSpace(budget));
     return this;
   }
 
   /**
-   * Reports restored samples and space-based compactions to {@code historyReach}. Call before
-   * {@link #start}.
+   * Reports restored samples and space-based compactions to {@code age}. Call before {@link
+   * #start}.
    */
-  public AutoCompaction reportingTo(HistoryReach historyReach) {
-    reach = historyReach;
+  public AutoCompaction reportingTo(HistoryAge age) {
+    historyAge = age;
     return this;
   }
 
@@ -169,7 +169,7 @@ public final class AutoCompaction {
    * Persists the samples in a file if the retention is at least an hour. A shorter retention
    * elapses between restarts anyway, and would need frequent writes. Call before {@link #start}.
    */
-  public AutoCompaction savingTo(SampleFile samplesAcrossRestarts) {
+  public AutoCompaction savingTo(CompactionSampleFile samplesAcrossRestarts) {
     if (periodic && retention >= HOUR_NS) {
       file = samplesAcrossRestarts;
     }
@@ -188,8 +188,8 @@ public final class AutoCompaction {
         () -> {
           List<Long> restored = file == null ? List.of() : file.restored(intervalNs());
           restored.forEach(this::addSample);
-          if (reach != null) {
-            reach.restore(restored, intervalNs());
+          if (historyAge != null) {
+            historyAge.restore(restored, intervalNs());
           }
           // Don't sample on restart, or frequent restarts would make the history seem older than it
           // is.
@@ -199,7 +199,7 @@ public final class AutoCompaction {
           checkedNs = clock.nowNs();
           seenRevision = consensus.view().revision();
           lastCompactionNs = checkedNs - Math.max(0, samples.size() - 1) * intervalNs();
-          pauseNs = retention;
+          minIntervalNs = retention;
           loop.timer(intervalNs(), this::tick);
         });
   }
@@ -224,7 +224,7 @@ public final class AutoCompaction {
    * @param caller the event loop on which the future completes
    * @return completes once any compaction that is due has finished, successfully or not
    */
-  public Future<Void> settled(Loop caller) {
+  public Future<Void> runDueCheck(Loop caller) {
     Promise<Void> done = caller.promise();
     loop.execute(
         () -> {
@@ -234,7 +234,7 @@ public final class AutoCompaction {
     return done.future();
   }
 
-  private long keptSamples() {
+  private long maxSamples() {
     return retention / intervalNs() + 1;
   }
 
@@ -246,7 +246,7 @@ public final class AutoCompaction {
 
   private void addSample(long revision) {
     samples.add(revision);
-    if (samples.size() > keptSamples()) {
+    if (samples.size() > maxSamples()) {
       samples.remove();
     }
   }
@@ -270,7 +270,7 @@ public final class AutoCompaction {
     long intervals = (clock.nowNs() - checkedNs) / intervalNs();
     if (retention > 0 && intervals > 0) {
       checkedNs += intervals * intervalNs();
-      for (long i = 1; periodic && i < intervals && i <= keptSamples(); i++) {
+      for (long i = 1; periodic && i < intervals && i <= maxSamples(); i++) {
         addSample(seenRevision);
       }
       Future<?> compacted = compactIfDue();
@@ -286,8 +286,8 @@ public final class AutoCompaction {
       if (!periodic) {
         return compact(consensus.view().revision() - retention, nowNs);
       }
-      if (nowNs - lastCompactionNs >= pauseNs) {
-        pauseNs = Math.min(retention, HOUR_NS);
+      if (nowNs - lastCompactionNs >= minIntervalNs) {
+        minIntervalNs = Math.min(retention, HOUR_NS);
         return compact(samples.element(), nowNs);
       }
     }
@@ -301,14 +301,14 @@ public final class AutoCompaction {
     return propose(revision, TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS)
         .onSuccess(
             outcome -> {
-              if (outcome.refusal() == null || outcome.refusal() == EtcdError.COMPACTED) {
+              if (outcome.rejection() == null || outcome.rejection() == EtcdError.COMPACTED) {
                 lastRevision = revision;
                 lastCompactionNs = nowNs;
-                if (outcome.refusal() == null) {
+                if (outcome.rejection() == null) {
                   LOG.info("automatically compacted to revision {}", revision);
                 }
               } else {
-                LOG.warn("automatic compaction rejected: {}", outcome.refusal().text());
+                LOG.warn("automatic compaction rejected: {}", outcome.rejection().text());
               }
             })
         .onFailure(
@@ -323,23 +323,23 @@ public final class AutoCompaction {
   private void checkSpace(HistoryBudget budget) {
     RaftStatus raft = consensus.status();
     if (stopped || raft.leaderId() != memberId) {
-      budget.follow();
+      budget.sampleAsFollower();
     } else if (checkingInTerm != raft.term()) {
       checkingInTerm = raft.term();
       budget
           .check()
           .compose(drop -> drop.map(this::compactForSpace).orElseGet(Future::succeededFuture))
-          .onComplete(done -> spaceChecked(budget, raft.term(), done));
+          .onComplete(done -> onSpaceCheckDone(budget, raft.term(), done));
     }
   }
 
-  private void spaceChecked(HistoryBudget budget, long term, AsyncResult<Void> result) {
+  private void onSpaceCheckDone(HistoryBudget budget, long term, AsyncResult<Void> result) {
     if (checkingInTerm == term) {
       checkingInTerm = 0;
     }
-    if (result.succeeded() && budget.isBehind()) {
+    if (result.succeeded() && budget.hasUnreadChanges()) {
       loop.execute(() -> checkSpace(budget));
-    } else if (result.failed() && !stopped && spaceWarnings.tryAcquire(loop.nowNs())) {
+    } else if (result.failed() && !stopped && spaceWarningThrottle.tryAcquire(loop.nowNs())) {
       LOG.warn("automatic compaction to free space failed: {}", text(result.cause()));
     }
   }
@@ -349,34 +349,35 @@ public final class AutoCompaction {
    * after the target revision. If a disk has no room for the copies, this retries with a target
    * halfway to the current revision, and so on. Compacting to the current revision copies nothing.
    */
-  private Future<Void> compactForSpace(Drop drop) {
+  private Future<Void> compactForSpace(RequiredCompaction drop) {
     long revision = drop.revision();
     if (stopped || revision <= Math.max(1, consensus.view().compactRevision())) {
       return Future.succeededFuture();
     }
     return propose(revision, SPACE_TIMEOUT_NS)
         .compose(
-            outcome -> compactedForSpace(drop, outcome),
+            outcome -> onSpaceCompactionResult(drop, outcome),
             cause -> {
               long newest = consensus.view().revision();
-              return lacksDisk(cause) && revision < newest
-                  ? compactForSpace(new Drop(newest - (newest - revision) / 2, drop.limit()))
+              return isOutOfDiskSpace(cause) && revision < newest
+                  ? compactForSpace(
+                      new RequiredCompaction(newest - (newest - revision) / 2, drop.limit()))
                   : Future.failedFuture(cause);
             });
   }
 
-  private Future<Void> compactedForSpace(Drop drop, Outcome outcome) {
-    WireError refusal = outcome.refusal();
-    if (refusal != null) {
-      return refusal == EtcdError.COMPACTED
+  private Future<Void> onSpaceCompactionResult(RequiredCompaction drop, Outcome outcome) {
+    WireError rejection = outcome.rejection();
+    if (rejection != null) {
+      return rejection == EtcdError.COMPACTED
           ? Future.succeededFuture()
-          : Future.failedFuture(refusal.exception());
+          : Future.failedFuture(rejection.exception());
     }
     spaceCompactions.increment();
-    if (reach != null) {
-      reach.dropped(drop.revision());
+    if (historyAge != null) {
+      historyAge.recordSpaceCompaction(drop.revision());
     }
-    if (spaceLines.tryAcquire(loop.nowNs())) {
+    if (spaceInfoThrottle.tryAcquire(loop.nowNs())) {
       LOG.info(
           "automatically compacted to revision {} to free space: {}",
           drop.revision(),
@@ -391,9 +392,9 @@ public final class AutoCompaction {
     return proposals.propose(loop, command, loop.nowNs() + timeoutNs);
   }
 
-  private static boolean lacksDisk(Throwable cause) {
-    return cause instanceof EtcdException refused
-        && MooringError.of(refused.error().text()).orElse(null) == MooringError.NO_DISK_SPACE;
+  private static boolean isOutOfDiskSpace(Throwable cause) {
+    return cause instanceof EtcdException rejected
+        && MooringError.of(rejected.error().text()).orElse(null) == MooringError.NO_DISK_SPACE;
   }
 
   private static String text(Throwable cause) {

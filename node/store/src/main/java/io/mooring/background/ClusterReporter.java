@@ -59,7 +59,7 @@ public final class ClusterReporter extends Periodic {
   private long nextWarningNs;
   private boolean warned;
 
-  /** The membership as last logged; null until {@link #serving} is called. */
+  /** The membership as last logged; null until {@link #startReportingMembers} is called. */
   private @Nullable MemberTable reportedMembers;
 
   /**
@@ -96,7 +96,7 @@ public final class ClusterReporter extends Periodic {
    * Logs the current membership and starts reporting changes to it. Called once this member has
    * replayed the earlier changes. Any thread.
    */
-  public void serving() {
+  public void startReportingMembers() {
     loop.execute(
         () -> {
           MemberTable now = consensus.view().members();
@@ -118,16 +118,16 @@ public final class ClusterReporter extends Periodic {
         leaderLost(nowNs, WARN_AFTER_NS);
       }
       if (nowNs - nextWarningNs >= 0) {
-        warn(nowNs);
+        warnNoLeader(nowNs);
       }
     } else if (status.leaderId() != leaderId || status.term() != term) {
-      elected(status, nowNs);
+      logNewLeader(status, nowNs);
     }
     MemberTable before = reportedMembers;
     MemberTable now = consensus.view().members();
     if (before != null && now != before) {
       reportedMembers = now;
-      compare(before, now);
+      logMembershipChanges(before, now);
     }
   }
 
@@ -139,7 +139,7 @@ public final class ClusterReporter extends Periodic {
     warned = false;
   }
 
-  private void warn(long nowNs) {
+  private void warnNoLeader(long nowNs) {
     long lastedNs = nowNs - lostNs;
     nextWarningNs =
         nowNs + Math.min(MAX_REPEAT_WARNING_NS, Math.max(REPEAT_WARNING_NS, lastedNs / 6));
@@ -147,8 +147,8 @@ public final class ClusterReporter extends Periodic {
     LOG.warn(
         "{}: writes and linearizable reads are blocked ({}){}",
         since,
-        reachableMembers(),
-        warned ? failedSinceThen() : "");
+        describeReachability(),
+        warned ? describeFailedRequests() : "");
     warned = true;
   }
 
@@ -156,7 +156,7 @@ public final class ClusterReporter extends Periodic {
    * Describes how many voting members are reachable, and names those that are not. The operator has
    * to bring them back, unless a quorum is reachable and the cause lies elsewhere.
    */
-  private String reachableMembers() {
+  private String describeReachability() {
     MemberTable members = consensus.view().members();
     FailureTolerance tolerance = FailureTolerance.seenBy(memberId, members, links);
     if (tolerance.voters() == 0) {
@@ -174,7 +174,7 @@ public final class ClusterReporter extends Periodic {
             missing.isEmpty() ? "" : "; unreachable: " + String.join(", ", missing));
   }
 
-  private void elected(RaftStatus status, long nowNs) {
+  private void logNewLeader(RaftStatus status, long nowNs) {
     String leader =
         names.of(status.leaderId()) + (status.leaderId() == memberId ? ", this member" : "");
     if (warned) {
@@ -183,7 +183,7 @@ public final class ClusterReporter extends Periodic {
           leader,
           status.term(),
           seconds(nowNs - lostNs),
-          failedSinceThen());
+          describeFailedRequests());
     } else {
       LOG.info("leader is now {}, term {}", leader, status.term());
     }
@@ -192,7 +192,7 @@ public final class ClusterReporter extends Periodic {
     warned = false;
   }
 
-  private String failedSinceThen() {
+  private String describeFailedRequests() {
     long failed = failedCalls.getAsLong() - failedCallsBefore;
     return failed == 0
         ? ""
@@ -201,7 +201,7 @@ public final class ClusterReporter extends Periodic {
             : "; " + failed + " requests failed in that time";
   }
 
-  private void compare(MemberTable before, MemberTable now) {
+  private void logMembershipChanges(MemberTable before, MemberTable now) {
     for (Member member : before.list()) {
       if (now.get(member.getID()) == null) {
         LOG.info("member removed: {}; {}", names.of(member), votingMembers(now));
@@ -216,12 +216,12 @@ public final class ClusterReporter extends Periodic {
             member.getIsLearner() ? " as a non-voting learner" : "",
             votingMembers(now));
       } else if (!member.equals(known)) {
-        compare(known, member, now);
+        logMembershipChanges(known, member, now);
       }
     }
   }
 
-  private void compare(Member before, Member now, MemberTable table) {
+  private void logMembershipChanges(Member before, Member now, MemberTable table) {
     if (before.getIsLearner() && !now.getIsLearner()) {
       LOG.info(
           "member promoted: {} is now a voting member; {}", names.of(now), votingMembers(table));

@@ -44,10 +44,10 @@ import java.util.function.Supplier;
 public final class HistoryBudget {
 
   /** A required compaction, and the limit that requires it. */
-  record Drop(long revision, StoreLimit limit) {}
+  record RequiredCompaction(long revision, StoreLimit limit) {}
 
   /** The step and the minimum margin are each the budget divided by this. */
-  private static final int STEP_PART = 8;
+  private static final int STEP_DIVISOR = 8;
 
   /** Margin for a sudden burst of writes, capped at a quarter of the budget. */
   private static final long BURST_BYTES = 64 << 20;
@@ -56,16 +56,16 @@ public final class HistoryBudget {
    * The history is measured only once the store reaches the limit divided by this. That is early
    * enough, because the margin never starts below half of the limit.
    */
-  private static final int READ_FROM_PART = 3;
+  private static final int MEASURE_THRESHOLD_DIVISOR = 3;
 
   /**
    * Once the measured history reaches the store size divided by this, a decision need not wait for
    * the rest to be measured.
    */
-  private static final int ENOUGH_PART = 4;
+  private static final int ENOUGH_HISTORY_DIVISOR = 4;
 
   /** Maximum time that a decision waits for the engine to finish a compaction of unknown size. */
-  private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(10);
+  private static final long MAX_ENGINE_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
 
   private final Loop loop;
   private final ReaderPool readers;
@@ -122,18 +122,18 @@ public final class HistoryBudget {
    * Keeps tracking the write rate while another member is the leader. Called instead of {@link
    * #check}.
    */
-  void follow() {
+  void sampleAsFollower() {
     grown = recent.sample(loop.nowNs(), putBytes.getAsLong());
     historyShare = 0;
   }
 
   /** Returns the required compaction, if any. Calls must not overlap. */
-  Future<Optional<Drop>> check() {
+  Future<Optional<RequiredCompaction>> check() {
     grown |= recent.sample(loop.nowNs(), putBytes.getAsLong());
     MvccEngine engine = view.get().engine().base();
     long reclaimed = reclaimedRevision;
     reclaimedRevision = engine.reclaimedRevision();
-    if (engine.state().logicalBytes() < limit.apply(0).bytes() / READ_FROM_PART) {
+    if (engine.state().logicalBytes() < limit.apply(0).bytes() / MEASURE_THRESHOLD_DIVISOR) {
       historyShare = 0;
       behind = false;
       grown = false;
@@ -147,13 +147,13 @@ public final class HistoryBudget {
   }
 
   /** Whether the last check left changes unread, in which case the next should run immediately. */
-  boolean isBehind() {
+  boolean hasUnreadChanges() {
     return behind;
   }
 
-  private Optional<Drop> decide(Slice slice, long reclaimed) {
+  private Optional<RequiredCompaction> decide(Slice slice, long reclaimed) {
     sizes.add(slice);
-    sizes.forgetBefore(reclaimed);
+    sizes.discardBefore(reclaimed);
     behind = !slice.complete();
     if (slice.restarted()) {
       restartedNs = loop.nowNs();
@@ -166,8 +166,8 @@ public final class HistoryBudget {
     long liveBytes = state.logicalBytes() - deadBytes;
     historyShare = (double) deadBytes / Math.max(1, state.logicalBytes());
     boolean awaitsEngine =
-        !sizes.reachesBackTo(reclaimed) && loop.nowNs() - restartedNs < PATIENCE_NS;
-    boolean awaitsReading = behind && historyBytes < state.logicalBytes() / ENOUGH_PART;
+        !sizes.reachesBackTo(reclaimed) && loop.nowNs() - restartedNs < MAX_ENGINE_WAIT_NS;
+    boolean awaitsReading = behind && historyBytes < state.logicalBytes() / ENOUGH_HISTORY_DIVISOR;
     if (awaitsEngine || awaitsReading) {
       return Optional.empty();
     }
@@ -179,20 +179,21 @@ public final class HistoryBudget {
       recent.recordLive(liveBytes);
       grown &= !fits;
     }
-    if (fits || !(grown || endsAlarm(fullest, budgetBytes))) {
+    if (fits || !(grown || mayClearAlarm(fullest, budgetBytes))) {
       return Optional.empty();
     }
-    recent.forgetLive(); // writes do need the space, so restore the full margin
-    long dropBytes = excessBytes + budgetBytes / STEP_PART;
+    recent.resetPeakLiveBytes(); // writes do need the space, so restore the full margin
+    long dropBytes = excessBytes + budgetBytes / STEP_DIVISOR;
     return Optional.of(
-        new Drop(sizes.revisionThatFrees(dropBytes, state.compactRevision()), fullest));
+        new RequiredCompaction(
+            sizes.revisionThatFrees(dropBytes, state.compactRevision()), fullest));
   }
 
   /**
    * Whether a compaction could clear NOSPACE. On the heap, even a small history can use a lot of
    * memory, so compacting is always worth trying.
    */
-  private boolean endsAlarm(StoreLimit fullest, long budgetBytes) {
+  private boolean mayClearAlarm(StoreLimit fullest, long budgetBytes) {
     return view.get().alarms().noSpace()
         && (budgetBytes > 0 || fullest.kind() == StoreLimit.Kind.HEAP);
   }
@@ -202,9 +203,9 @@ public final class HistoryBudget {
    * margin must not grow into the history that is needed to revert that delete.
    */
   private long marginBytes(StoreLimit fullest, long liveBytes) {
-    long budgetBytes = Math.max(0, fullest.bytes() - Math.max(liveBytes, recent.mostLiveBytes()));
+    long budgetBytes = Math.max(0, fullest.bytes() - Math.max(liveBytes, recent.peakLiveBytes()));
     long forBurst = Math.min(BURST_BYTES, budgetBytes / 4);
     long forRate = Math.min(recent.putBytes(), budgetBytes / 2);
-    return Math.max(budgetBytes / STEP_PART, Math.max(forBurst, forRate));
+    return Math.max(budgetBytes / STEP_DIVISOR, Math.max(forBurst, forRate));
   }
 }

@@ -133,7 +133,7 @@ public final class HistorySizes {
   }
 
   /** Discards the totals that are needed only for revisions before {@code revision}. */
-  void forgetBefore(long revision) {
+  void discardBefore(long revision) {
     Long needed = totals.floorKey(revision);
     if (needed != null) {
       totals.headMap(needed).clear();

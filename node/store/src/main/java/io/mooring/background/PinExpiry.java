@@ -30,7 +30,7 @@ public final class PinExpiry {
    * The remaining space divided by this is reserved for the writes that arrive while the engine
    * reclaims the history.
    */
-  private static final int LAST_PART = 4;
+  private static final int RESERVE_DIVISOR = 4;
 
   private static final long NOT_HELD_BACK = Long.MIN_VALUE;
 
@@ -53,7 +53,7 @@ public final class PinExpiry {
    *
    * @param roomBytes returns how much the store may still grow; must not block
    */
-  public void withinSpace(LongSupplier compactRevision, LongSupplier roomBytes) {
+  public void withSpaceLimit(LongSupplier compactRevision, LongSupplier roomBytes) {
     timer =
         Periodic.of(
             loop,
@@ -69,7 +69,7 @@ public final class PinExpiry {
       firstRoomBytes = NOT_HELD_BACK;
     } else if (firstRoomBytes == NOT_HELD_BACK) {
       firstRoomBytes = roomBytes;
-    } else if (firstRoomBytes > 0 && roomBytes < firstRoomBytes / LAST_PART) {
+    } else if (firstRoomBytes > 0 && roomBytes < firstRoomBytes / RESERVE_DIVISOR) {
       LOG.warn(
           "releasing compacted history from revision {} to make space for new writes; any backup,"
               + " Raft snapshot or slow read that still needs it will fail",

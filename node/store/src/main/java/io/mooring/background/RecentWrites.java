@@ -45,7 +45,7 @@ final class RecentWrites {
     newest.mostLiveBytes = Math.max(newest.mostLiveBytes, bytes);
   }
 
-  void forgetLive() {
+  void resetPeakLiveBytes() {
     intervals.forEach(interval -> interval.mostLiveBytes = 0);
   }
 
@@ -53,7 +53,7 @@ final class RecentWrites {
     return totalPutBytes - intervals.getFirst().putBytesBefore;
   }
 
-  long mostLiveBytes() {
+  long peakLiveBytes() {
     return intervals.stream().mapToLong(interval -> interval.mostLiveBytes).max().orElse(0);
   }
 }

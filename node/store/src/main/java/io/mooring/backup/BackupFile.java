@@ -34,7 +34,7 @@ public final class BackupFile {
   public static void checkIsBackup(Path file) throws IOException {
     String other;
     try {
-      other = ForeignFiles.describe(file);
+      other = NonBackupFiles.describe(file);
     } catch (NoSuchFileException e) {
       throw new IOException("no such file", e);
     } catch (AccessDeniedException e) {
@@ -95,11 +95,11 @@ public final class BackupFile {
               .formatted(
                   HexFormat.of().formatHex(expected),
                   HexFormat.of().formatHex(computed),
-                  place(file)));
+                  locateCorruption(file)));
     }
   }
 
-  private static String place(Path file) throws IOException {
+  private static String locateCorruption(Path file) throws IOException {
     try (BoltReader database = BoltReader.open(file)) {
       database.verify();
       return "all pages are well-formed, so a key, a value or the hash itself was modified";

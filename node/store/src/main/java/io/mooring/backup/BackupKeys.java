@@ -82,7 +82,7 @@ public final class BackupKeys {
 
     Map<ByteString, KeyValue> read(Path file) throws IOException {
       try (BoltReader database = BoltReader.open(file)) {
-        Metadata.read(database).checkReadable();
+        BackupMetadata.read(database).checkReadable();
         // The bucket is in revision order, so the last change to a key wins.
         database.read("key", (revision, value) -> change(StoredRevision.of(revision), value));
       }

@@ -27,8 +27,8 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
   public static BackupStatus read(Path file) throws IOException {
     BackupFile.checkIsBackup(file);
     try (BoltReader database = BoltReader.open(file)) {
-      Metadata metadata = Metadata.read(database);
-      Count count = new Count(metadata.finishedCompaction());
+      BackupMetadata metadata = BackupMetadata.read(database);
+      LiveKeyCounter count = new LiveKeyCounter(metadata.finishedCompaction());
       CRC32C crc = new CRC32C();
       for (String bucket : database.buckets()) {
         crc.update(bucket.getBytes(StandardCharsets.UTF_8));
@@ -112,12 +112,12 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
    * with version 1. A key that existed at the time of that compaction has exactly one version left
    * at or below the compact revision.
    */
-  private static final class Count {
+  private static final class LiveKeyCounter {
     private final long compacted;
     private long revision;
     private long keys;
 
-    Count(long compacted) {
+    LiveKeyCounter(long compacted) {
       this.compacted = compacted;
     }
 

@@ -64,7 +64,7 @@ public final class DatabaseLoader {
   private final LongConsumer progress;
   private final StateHash hash;
   private final Set<Long> leases = new HashSet<>();
-  private @Nullable WriteBatch open;
+  private @Nullable WriteBatch openBatch;
   private long openBytes;
   private long newestMain = 1;
   private long changes;
@@ -114,26 +114,26 @@ public final class DatabaseLoader {
    */
   public Loaded load(List<Member> members, Revisions revisions) throws IOException {
     try {
-      Metadata metadata = Metadata.read(database);
+      BackupMetadata metadata = BackupMetadata.read(database);
       metadata.checkReadable();
-      database.read("key", this::change);
-      commitOpen();
-      small(members);
-      commitOpen();
+      database.read("key", this::loadChange);
+      commitBatch();
+      loadSmallBuckets(members);
+      commitBatch();
       attachLeases();
-      commitOpen();
+      commitBatch();
       return finish(metadata.compactRevision(), revisions);
     } finally {
-      if (open != null) {
-        open.discard();
+      if (openBatch != null) {
+        openBatch.discard();
       }
     }
   }
 
-  private void change(ByteBuffer key, ByteBuffer value) throws IOException {
+  private void loadChange(ByteBuffer key, ByteBuffer value) throws IOException {
     StoredRevision at = StoredRevision.of(key);
-    if (open != null && openBytes > BATCH_BYTES && at.main() > newestMain) {
-      commitOpen(); // never in the middle of a revision
+    if (openBatch != null && openBytes > BATCH_BYTES && at.main() > newestMain) {
+      commitBatch(); // never in the middle of a revision
     }
     newestMain = at.main();
     if (!value.hasRemaining()) {
@@ -148,7 +148,7 @@ public final class DatabaseLoader {
       }
     } catch (IllegalStateException e) {
       // The engine rejects versions that contradict each other.
-      throw BoltReader.damaged("revision " + at + ": " + e.getMessage());
+      throw BoltReader.corrupt("revision " + at + ": " + e.getMessage());
     }
     openBytes += CHANGE_BYTES + value.remaining();
     changes++;
@@ -173,16 +173,16 @@ public final class DatabaseLoader {
   }
 
   /** Writes the new members and loads the small buckets. */
-  private void small(List<Member> members) throws IOException {
+  private void loadSmallBuckets(List<Member> members) throws IOException {
     for (Member member : members) {
-      row(Table.MEMBER, MemberTable.key(member.getID()), member.toByteArray());
+      putRow(Table.MEMBER, MemberTable.key(member.getID()), member.toByteArray());
     }
     database.read(
         "lease",
         (key, value) -> {
           Lease lease = lease(value);
           leases.add(lease.id());
-          row(Table.LEASE, LeaseRows.key(lease.id()), LeaseRows.value(lease));
+          putRow(Table.LEASE, LeaseRows.key(lease.id()), LeaseRows.value(lease));
         });
     database.read(
         "alarm",
@@ -191,7 +191,7 @@ public final class DatabaseLoader {
           // Skip NOSPACE alarms. The member that raised one no longer exists and would never clear
           // it, so writes would be rejected indefinitely.
           if (alarm.getAlarm() != AlarmType.NOSPACE) {
-            row(Table.ALARM, AlarmTable.key(alarm), NOTHING);
+            putRow(Table.ALARM, AlarmTable.key(alarm), NOTHING);
           }
         });
     loadAuth();
@@ -199,7 +199,8 @@ public final class DatabaseLoader {
 
   private void loadAuth() throws IOException {
     Map<String, byte[]> values = new HashMap<>();
-    database.read("auth", (key, value) -> values.put(Metadata.text(key), Buffers.toArray(value)));
+    database.read(
+        "auth", (key, value) -> values.put(BackupMetadata.text(key), Buffers.toArray(value)));
     byte[] enabled = values.getOrDefault("authEnabled", NOTHING);
     byte[] revision = values.getOrDefault("authRevision", NOTHING);
     AuthState state =
@@ -207,7 +208,7 @@ public final class DatabaseLoader {
             .setEnabled(enabled.length == 1 && enabled[0] == 1)
             .setRevision(revision.length < 8 ? 1 : Math.max(1, ByteBuffer.wrap(revision).getLong()))
             .build();
-    row(Table.META, AuthTable.stateKey(), state.toByteArray());
+    putRow(Table.META, AuthTable.stateKey(), state.toByteArray());
     database.read(
         "authUsers",
         (name, value) -> {
@@ -220,12 +221,12 @@ public final class DatabaseLoader {
                   .setUser(user)
                   .setCredentialRevision(state.getRevision())
                   .build();
-          row(Table.AUTH_USER, Buffers.toArray(name), stored.toByteArray());
+          putRow(Table.AUTH_USER, Buffers.toArray(name), stored.toByteArray());
         });
     database.read(
         "authRoles",
         (name, value) ->
-            row(
+            putRow(
                 Table.AUTH_ROLE,
                 Buffers.toArray(name),
                 parse("authRoles", value, Role::parseFrom).toByteArray()));
@@ -244,10 +245,10 @@ public final class DatabaseLoader {
       while (at.next()) {
         if (leases.contains(at.leaseId())) {
           byte[] row = LeaseRows.attachment(at.leaseId(), Buffers.toArray(at.key()));
-          batch().tablePut(Table.LEASE_KEY, row, LeaseRows.nothing());
+          batch().tablePut(Table.LEASE_KEY, row, LeaseRows.emptyValue());
           openBytes += CHANGE_BYTES + row.length;
           if (openBytes > BATCH_BYTES) {
-            commitOpen();
+            commitBatch();
           }
         }
       }
@@ -264,30 +265,30 @@ public final class DatabaseLoader {
     boolean keepsHistory = !revisions.markCompacted() && compactRevision < revision;
     boolean historyDropped;
     try (Snapshot loaded = engine.snapshot()) {
-      hash.recount(loaded);
-      historyDropped = keepsHistory && !StoreVerifier.isSoundFrom(loaded, compactRevision);
+      hash.recomputeSums(loaded);
+      historyDropped = keepsHistory && !StoreVerifier.isIntactFrom(loaded, compactRevision);
     }
     long compact = keepsHistory && !historyDropped ? compactRevision : revision;
     hash.compact(compact);
     WriteBatch last = batch();
     hash.store(last);
     EngineState state = last.commit(APPLIED, APPLIED, revision, compact);
-    open = null;
+    openBatch = null;
     long durable = engine.sync();
     Check.that(durable == APPLIED, "a restored state is not durable", durable);
     return new Loaded(state, bumped, historyDropped);
   }
 
-  private void row(Table table, byte[] key, byte[] value) {
+  private void putRow(Table table, byte[] key, byte[] value) {
     hash.tablePut(batch(), table, key, value);
     openBytes += CHANGE_BYTES + key.length + value.length;
   }
 
   private WriteBatch batch() {
-    WriteBatch current = open;
+    WriteBatch current = openBatch;
     if (current == null) {
       current = engine.begin();
-      open = current;
+      openBatch = current;
       openBytes = 0;
     }
     return current;
@@ -297,10 +298,10 @@ public final class DatabaseLoader {
    * Commits with applied index 0, so that a partially loaded store is never mistaken for a complete
    * one.
    */
-  private void commitOpen() {
-    if (open != null) {
-      open.commit(0, 0, newestMain, -1);
-      open = null;
+  private void commitBatch() {
+    if (openBatch != null) {
+      openBatch.commit(0, 0, newestMain, -1);
+      openBatch = null;
       progress.accept(changes);
     }
   }
@@ -310,7 +311,7 @@ public final class DatabaseLoader {
     long id = number(fields, 1);
     long ttl = number(fields, 2);
     if (id == 0 || ttl < 1) {
-      throw BoltReader.damaged("lease " + Long.toHexString(id) + " with a TTL of " + ttl + " s");
+      throw BoltReader.corrupt("lease " + Long.toHexString(id) + " with a TTL of " + ttl + " s");
     }
     return new Lease(id, ttl, Math.max(0, number(fields, 3)), APPLIED);
   }
@@ -328,7 +329,7 @@ public final class DatabaseLoader {
     try {
       return parser.parse(Buffers.toArray(bytes));
     } catch (InvalidProtocolBufferException e) {
-      throw BoltReader.damaged("an entry of bucket " + bucket + ": " + e.getMessage());
+      throw BoltReader.corrupt("an entry of bucket " + bucket + ": " + e.getMessage());
     }
   }
 }

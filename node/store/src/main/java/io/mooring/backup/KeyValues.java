@@ -25,9 +25,9 @@ final class KeyValues {
         return found;
       }
     } catch (InvalidProtocolBufferException e) {
-      throw BoltReader.damaged("the value at revision " + at + ": " + e.getMessage());
+      throw BoltReader.corrupt("the value at revision " + at + ": " + e.getMessage());
     }
-    throw BoltReader.damaged("the value at revision " + at + " belongs to a different revision");
+    throw BoltReader.corrupt("the value at revision " + at + " belongs to a different revision");
   }
 
   /** Decodes the value of a tombstone, which contains only a key. */
@@ -38,8 +38,8 @@ final class KeyValues {
         return found.getKey().toByteArray();
       }
     } catch (InvalidProtocolBufferException e) {
-      throw BoltReader.damaged("the delete at revision " + at + ": " + e.getMessage());
+      throw BoltReader.corrupt("the delete at revision " + at + ": " + e.getMessage());
     }
-    throw BoltReader.damaged("the delete at revision " + at + " has no key");
+    throw BoltReader.corrupt("the delete at revision " + at + " has no key");
   }
 }

@@ -8,7 +8,7 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.machine.View;
 import io.mooring.read.ReaderPool;
-import io.mooring.verify.CompleteChanges;
+import io.mooring.verify.GapCheckingCursor;
 import io.mooring.verify.StoreVerifier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -78,7 +78,7 @@ final class PinnedHistory implements AutoCloseable {
       checkPin(needsPin); // if the pin broke during the read, the slice may be missing keys
       return result;
     } catch (EngineException e) {
-      throw failed(e);
+      throw reportFailure(e);
     }
   }
 
@@ -86,7 +86,7 @@ final class PinnedHistory implements AutoCloseable {
    * Opens a change cursor for use within {@link #read}. The cursor fails if a change is missing.
    */
   ChangeCursor changes(Snapshot snapshot, Revision from, long toMain) {
-    return CompleteChanges.of(
+    return GapCheckingCursor.of(
         snapshot,
         from,
         toMain,
@@ -94,15 +94,15 @@ final class PinnedHistory implements AutoCloseable {
   }
 
   /** Runs one step of verifying the view's engine. Returns true when verification is done. */
-  boolean verify(StoreVerifier verifier) {
+  boolean verifyStep(StoreVerifier verifier) {
     try {
       return !verifier.step();
     } catch (EngineException e) {
-      throw failed(e);
+      throw reportFailure(e);
     }
   }
 
-  private RuntimeException failed(EngineException cause) {
+  private RuntimeException reportFailure(EngineException cause) {
     readers.failed(view.engine(), cause);
     return cause.kind() == EngineException.Kind.CLOSED ? EtcdError.COMPACTED.exception() : cause;
   }

@@ -35,8 +35,8 @@ public final class RevisionSorter implements AutoCloseable {
 
   private static final int SUB_AT = Long.BYTES;
   private static final int LENGTH_AT = SUB_AT + Integer.BYTES;
-  private static final int HEAD_BYTES = LENGTH_AT + Integer.BYTES;
-  private static final int FIRST_BYTES = 64 << 10;
+  private static final int HEADER_BYTES = LENGTH_AT + Integer.BYTES;
+  private static final int INITIAL_BUFFER_BYTES = 64 << 10;
   private static final int LARGEST_BUFFER_BYTES = 256 << 10;
   private static final int SMALLEST_BUFFER_BYTES = 4 << 10;
 
@@ -49,12 +49,12 @@ public final class RevisionSorter implements AutoCloseable {
   private final int memoryBytes;
   private final Path directory;
   private final long reservedDiskBytes;
-  private final List<StoredRun> stored = new ArrayList<>();
+  private final List<SpilledRun> spilledRuns = new ArrayList<>();
   private @Nullable FileChannel file;
   private long fileBytes;
 
   // The in-memory records, in insertion order.
-  private ByteBuffer memory = ByteBuffer.allocate(FIRST_BYTES);
+  private ByteBuffer memory = ByteBuffer.allocate(INITIAL_BUFFER_BYTES);
   private int[] offsets = new int[1024];
   private int count;
 
@@ -62,7 +62,7 @@ public final class RevisionSorter implements AutoCloseable {
   private boolean sorted;
 
   /** The location of a sorted run in the file. */
-  private record StoredRun(long from, long to) {}
+  private record SpilledRun(long from, long to) {}
 
   /**
    * Creates an empty sorter.
@@ -90,9 +90,9 @@ public final class RevisionSorter implements AutoCloseable {
    */
   public void add(long main, int sub, ByteBuffer body) {
     Check.that(!sorted, "a record after the sort");
-    int recordBytes = HEAD_BYTES + body.remaining();
+    int recordBytes = HEADER_BYTES + body.remaining();
     if (count > 0 && memory.position() + (long) recordBytes > memoryBytes) {
-      store();
+      spill();
     }
     if (memory.remaining() < recordBytes) {
       int enough = Math.max(memory.position() + recordBytes, 2 * memory.capacity());
@@ -115,9 +115,9 @@ public final class RevisionSorter implements AutoCloseable {
     }
     List<Run> runs = new ArrayList<>();
     runs.add(new MemoryRun());
-    int bufferBytes = memoryBytes / (stored.size() + 1);
+    int bufferBytes = memoryBytes / (spilledRuns.size() + 1);
     bufferBytes = Math.max(SMALLEST_BUFFER_BYTES, Math.min(LARGEST_BUFFER_BYTES, bufferBytes));
-    for (StoredRun run : stored) {
+    for (SpilledRun run : spilledRuns) {
       runs.add(new FileRun(Check.present(file, "stored runs without a file"), run, bufferBytes));
     }
     return new Cursor(runs);
@@ -135,14 +135,14 @@ public final class RevisionSorter implements AutoCloseable {
   }
 
   /** Spills the in-memory records to the file as a sorted run. */
-  private void store() {
+  private void spill() {
     sort();
     try {
       FileChannel to = openFile();
       long from = fileBytes;
       ByteBuffer buffer = ByteBuffer.allocate(LARGEST_BUFFER_BYTES);
       for (int i = 0; i < count; i++) {
-        int recordBytes = HEAD_BYTES + memory.getInt(offsets[i] + LENGTH_AT);
+        int recordBytes = HEADER_BYTES + memory.getInt(offsets[i] + LENGTH_AT);
         if (buffer.remaining() < recordBytes) {
           write(to, buffer.flip());
           buffer.clear();
@@ -155,7 +155,7 @@ public final class RevisionSorter implements AutoCloseable {
         }
       }
       write(to, buffer.flip());
-      stored.add(new StoredRun(from, fileBytes));
+      spilledRuns.add(new SpilledRun(from, fileBytes));
     } catch (IOException e) {
       throw new UncheckedIOException("a temporary file in " + directory, e);
     }
@@ -333,14 +333,14 @@ public final class RevisionSorter implements AutoCloseable {
 
     @Override
     ByteBuffer body(Cursor cursor) {
-      return bytes.slice(at + HEAD_BYTES, bodyBytes());
+      return bytes.slice(at + HEADER_BYTES, bodyBytes());
     }
   }
 
   /** Reads a run from the file through a fixed-size buffer. */
   private static final class FileRun extends Run {
     private final FileChannel file;
-    private final StoredRun run;
+    private final SpilledRun run;
 
     /** The file offset of the buffer's first byte. */
     private long bufferFrom;
@@ -348,7 +348,7 @@ public final class RevisionSorter implements AutoCloseable {
     /** The file offset of the next record. */
     private long nextFrom;
 
-    FileRun(FileChannel file, StoredRun run, int bufferBytes) {
+    FileRun(FileChannel file, SpilledRun run, int bufferBytes) {
       super(ByteBuffer.allocate(bufferBytes).flip());
       this.file = file;
       this.run = run;
@@ -361,18 +361,18 @@ public final class RevisionSorter implements AutoCloseable {
       if (nextFrom == run.to) {
         return false;
       }
-      if (nextFrom + HEAD_BYTES > bufferFrom + bytes.limit()) {
+      if (nextFrom + HEADER_BYTES > bufferFrom + bytes.limit()) {
         fill(nextFrom);
       }
       at = (int) (nextFrom - bufferFrom);
-      nextFrom += HEAD_BYTES + bodyBytes();
+      nextFrom += HEADER_BYTES + bodyBytes();
       return true;
     }
 
     @Override
     ByteBuffer body(Cursor cursor) {
       int byteCount = bodyBytes();
-      if (HEAD_BYTES + byteCount > bytes.capacity()) {
+      if (HEADER_BYTES + byteCount > bytes.capacity()) {
         ByteBuffer body = cursor.largeBody(byteCount);
         read(body, nextFrom - byteCount);
         return body;
@@ -381,7 +381,7 @@ public final class RevisionSorter implements AutoCloseable {
         fill(bufferFrom + at);
         at = 0;
       }
-      return bytes.slice(at + HEAD_BYTES, byteCount);
+      return bytes.slice(at + HEADER_BYTES, byteCount);
     }
 
     private void fill(long from) {

@@ -15,7 +15,7 @@ public final class ScanMeter {
   public final Histogram databaseHashNs = Histogram.doubling(FIRST_BOUND_NS, 15);
 
   /** Durations of completed backups, from the call to the last message. */
-  public final Histogram snapshotNs = Histogram.doubling(FIRST_BOUND_NS, 17);
+  public final Histogram backupNs = Histogram.doubling(FIRST_BOUND_NS, 17);
 
   /** Durations of successful defragmentations. */
   public final Histogram defragmentationNs = Histogram.doubling(10 * FIRST_BOUND_NS, 13);

@@ -39,13 +39,13 @@ public final class StoreScans {
   private static final long PIN_NS = TimeUnit.MINUTES.toNanos(1);
 
   /** The delay before retrying a close that the reader pool rejected. */
-  private static final long CLOSE_AGAIN_NS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long CLOSE_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
    * The rejection for a call when no scan slot is free, or when a compaction has just passed its
    * view.
    */
-  private static final BackPressure.Reason REFUSAL = BackPressure.Reason.STORE_SCANS;
+  private static final BackPressure.Reason REJECTION = BackPressure.Reason.STORE_SCANS;
 
   private final ReaderPool readers;
   private final PinRegistry pins;
@@ -73,7 +73,8 @@ public final class StoreScans {
     this.memory = memory;
     this.directory = directory;
     this.memoryBytes =
-        (int) resources.smaller(Limits.STORE_SCAN_BYTES, Limits.STORE_SCAN_BYTES_HEAP_PART);
+        (int)
+            resources.capToHeapFraction(Limits.STORE_SCAN_BYTES, Limits.STORE_SCAN_BYTES_HEAP_PART);
   }
 
   /**
@@ -109,12 +110,12 @@ public final class StoreScans {
    * @param revision as sent by the client; 0 means the view's revision
    * @param ended whether the call has ended; checked on the event loop before each slice
    */
-  public Future<KvHash> hash(Loop loop, View view, long revision, BooleanSupplier ended) {
-    WireError refusal =
-        RangeQuery.refuseRevision(revision, view.revision(), view.compactRevision());
-    PinnedHistory history = refusal == null ? open(loop, view, "HashKV") : null;
+  public Future<KvHash> hashKv(Loop loop, View view, long revision, BooleanSupplier ended) {
+    WireError rejection =
+        RangeQuery.checkRevision(revision, view.revision(), view.compactRevision());
+    PinnedHistory history = rejection == null ? open(loop, view, "HashKV") : null;
     if (history == null) {
-      return Future.failedFuture(refusal == null ? REFUSAL.exception() : refusal.exception());
+      return Future.failedFuture(rejection == null ? REJECTION.exception() : rejection.exception());
     }
     long atRevision = revision == 0 ? view.revision() : revision;
     KvHash.Scan scan = new KvHash.Scan(history, atRevision, memoryBytes, directory);
@@ -134,7 +135,7 @@ public final class StoreScans {
   public Future<Integer> databaseHash(Loop loop, View view, String version, BooleanSupplier ended) {
     PinnedHistory history = open(loop, view, "Hash");
     if (history == null) {
-      return Future.failedFuture(REFUSAL.exception());
+      return Future.failedFuture(REJECTION.exception());
     }
     DatabaseHash hash = new DatabaseHash(history, version, memoryBytes, directory);
     long beganNs = loop.nowNs();
@@ -151,27 +152,27 @@ public final class StoreScans {
    * @param ended whether the call has ended; checked on the event loop before each slice
    * @return the backup, once its size is known. The caller must close it
    */
-  public Future<OutgoingDatabase> database(
+  public Future<OutgoingBackup> startBackup(
       Loop loop, View view, String version, BooleanSupplier ended) {
     PinnedHistory history = open(loop, view, "snapshot for a client");
     if (history == null) {
-      return Future.failedFuture(REFUSAL.exception());
+      return Future.failedFuture(REJECTION.exception());
     }
-    DatabaseStream stream =
-        new DatabaseStream(new EtcdDatabase(history, memoryBytes, directory), version);
+    BackupStream stream =
+        new BackupStream(new EtcdDatabase(history, memoryBytes, directory), version);
     long beganNs = loop.nowNs();
     StoreVerifier verifier = new StoreVerifier(view.engine(), pins, loop::nowNs);
     return run(
             loop,
             ended,
             history::extend,
-            () -> history.verify(verifier) ? verifier : null,
+            () -> history.verifyStep(verifier) ? verifier : null,
             verifier::close)
         .compose(sound -> run(loop, ended, history::extend, () -> stream.prepare() ? stream : null))
         .map(
             ready ->
-                new OutgoingDatabase(
-                    loop, readers, ready, () -> meter.snapshotNs.record(loop.nowNs() - beganNs)))
+                new OutgoingBackup(
+                    loop, readers, ready, () -> meter.backupNs.record(loop.nowNs() - beganNs)))
         .onFailure(cause -> close(loop, readers, stream::close));
   }
 
@@ -183,15 +184,15 @@ public final class StoreScans {
   public Future<Void> defragment(Loop loop, View view) {
     if (running.incrementAndGet() > Limits.STORE_SCANS) {
       running.decrementAndGet();
-      return Future.failedFuture(REFUSAL.exception());
+      return Future.failedFuture(REJECTION.exception());
     }
-    ReaderPool waiting = readers::offerCold; // there may be only two regular reader threads
+    ReaderPool coldReaders = readers::offerCold; // there may be only two regular reader threads
     long beganNs = loop.nowNs();
     meter.defragmentationBegan();
-    return waiting
+    return coldReaders
         .submit(loop, () -> defragment(view.engine()), EtcdError.TOO_MANY_REQUESTS)
         .compose(bytesBefore -> rewrite.run(loop, bytesBefore))
-        .recover(cause -> Future.failedFuture(refusalOf(cause)))
+        .recover(cause -> Future.failedFuture(toClientError(cause)))
         .andThen(
             done -> {
               running.decrementAndGet();
@@ -206,14 +207,15 @@ public final class StoreScans {
     return bytesBefore;
   }
 
-  private static Throwable refusalOf(Throwable cause) {
+  private static Throwable toClientError(Throwable cause) {
     if (!(cause instanceof EngineException e)) {
       return cause;
     }
     return switch (e.kind()) {
       case FULL ->
           new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: " + e.getMessage()).exception();
-      case CLOSED -> REFUSAL.exception(); // a Raft snapshot replaced it, or the member is stopping
+      case CLOSED ->
+          REJECTION.exception(); // a Raft snapshot replaced it, or the member is stopping
       case CORRUPT, IO, INCOMPATIBLE -> e;
     };
   }
@@ -224,25 +226,26 @@ public final class StoreScans {
    */
   static void close(Loop loop, ReaderPool readers, Runnable close) {
     if (!readers.offer(close)) {
-      loop.timer(CLOSE_AGAIN_NS, () -> close(loop, readers, close));
+      loop.timer(CLOSE_RETRY_NS, () -> close(loop, readers, close));
     }
   }
 
   /** Acquires a scan slot and pins the view's history. Returns null if either is unavailable. */
   private @Nullable PinnedHistory open(Loop loop, View view, String owner) {
-    if (running.incrementAndGet() > Limits.STORE_SCANS || !memory.tryAcquireOrFirst(memoryBytes)) {
+    if (running.incrementAndGet() > Limits.STORE_SCANS
+        || !memory.tryAcquireOrIfEmpty(memoryBytes)) {
       running.decrementAndGet();
       return null;
     }
     PinnedHistory history =
-        PinnedHistory.of(view, pins, readers, owner, loop.nowNs() + PIN_NS, this::leave);
+        PinnedHistory.of(view, pins, readers, owner, loop.nowNs() + PIN_NS, this::releaseSlot);
     if (history == null) {
-      leave();
+      releaseSlot();
     }
     return history;
   }
 
-  private void leave() {
+  private void releaseSlot() {
     memory.release(memoryBytes);
     running.decrementAndGet();
   }

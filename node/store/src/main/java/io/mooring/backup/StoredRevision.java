@@ -32,12 +32,12 @@ record StoredRevision(long main, int sub, boolean tombstone) {
     int from = key.position();
     boolean tombstone = length == BYTES + 1 && key.get(from + BYTES) == 't';
     if ((length != BYTES && !tombstone) || key.get(from + Long.BYTES) != '_') {
-      throw BoltReader.damaged("a revision of " + length + " bytes in bucket " + bucket);
+      throw BoltReader.corrupt("a revision of " + length + " bytes in bucket " + bucket);
     }
     long main = key.getLong(from);
     long sub = key.getLong(from + Long.BYTES + 1);
     if (main < lowest || sub < 0 || sub > Integer.MAX_VALUE) {
-      throw BoltReader.damaged("revision " + main + "." + sub + " in bucket " + bucket);
+      throw BoltReader.corrupt("revision " + main + "." + sub + " in bucket " + bucket);
     }
     return new StoredRevision(main, (int) sub, tombstone);
   }

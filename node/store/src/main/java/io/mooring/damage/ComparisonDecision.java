@@ -59,9 +59,9 @@ public final class ComparisonDecision {
   /**
    * The result of one round.
    *
-   * @param dispute the mismatch to carry over to the next round
+   * @param hashMismatch the mismatch to carry over to the next round
    */
-  public record Conclusion(Verdict verdict, Dispute dispute) {}
+  public record Conclusion(Verdict verdict, HashMismatch hashMismatch) {}
 
   /**
    * Evaluates one round for a member, which may be a learner.
@@ -71,31 +71,38 @@ public final class ComparisonDecision {
    *     this member
    */
   public static Conclusion conclude(
-      long memberId, Cluster cluster, Dispute before, long index, Map<Long, CompareAnswer> hashes) {
+      long memberId,
+      Cluster cluster,
+      HashMismatch before,
+      long index,
+      Map<Long, CompareAnswer> hashes) {
     if (index < before.index()) {
       return new Conclusion(Verdict.DISPUTED, before);
     }
     CompareAnswer own = Check.present(hashes.get(memberId), "a comparison without the own hash");
-    Dispute dispute = withoutVoidDissent(cluster, before);
+    HashMismatch hashMismatch = withoutObsoleteDissent(cluster, before);
     List<CompareAnswer> agreeing = new ArrayList<>();
     for (long voterId : cluster.voters) {
       CompareAnswer vote = hashes.get(voterId);
       if (vote != null && vote.getHash() == own.getHash()) {
         agreeing.add(vote);
-        dispute = dispute.without(voterId);
+        hashMismatch = hashMismatch.without(voterId);
       } else if (vote != null) {
-        dispute = dispute.with(voterId, index, vote.getVerified());
+        hashMismatch = hashMismatch.with(voterId, index, vote.getVerified());
       }
     }
     if (agreeing.size() == cluster.voters.size()
         || largestIndependentGroup(agreeing) >= quorum(cluster)) {
-      return new Conclusion(Verdict.CONFIRMED, Dispute.NONE);
+      return new Conclusion(Verdict.CONFIRMED, HashMismatch.NONE);
     }
-    if (!dispute.isOpen()) {
-      return new Conclusion(Verdict.UNOPPOSED, Dispute.NONE);
+    if (!hashMismatch.isUnresolved()) {
+      return new Conclusion(Verdict.UNOPPOSED, HashMismatch.NONE);
     }
     return new Conclusion(
-        own.getVerified() ? judge(memberId, cluster, dispute, hashes) : Verdict.DISPUTED, dispute);
+        own.getVerified()
+            ? verdictAfterVerification(memberId, cluster, hashMismatch, hashes)
+            : Verdict.DISPUTED,
+        hashMismatch);
   }
 
   /**
@@ -103,19 +110,19 @@ public final class ComparisonDecision {
    * it. A voter that was marked as corrupt after it passed verification may have had the only
    * correct state, so its dissent stands until the alarm has notified the operator.
    */
-  public static Dispute withoutVoidDissent(Cluster cluster, Dispute dispute) {
-    Map<Long, Boolean> standing = new HashMap<>(dispute.dissenters());
+  public static HashMismatch withoutObsoleteDissent(Cluster cluster, HashMismatch hashMismatch) {
+    Map<Long, Boolean> standing = new HashMap<>(hashMismatch.dissenters());
     standing.keySet().retainAll(cluster.voters);
     standing
         .entrySet()
         .removeIf(
             it -> cluster.marked.contains(it.getKey()) && (!it.getValue() || cluster.alarmed));
-    return new Dispute(dispute.index(), standing);
+    return new HashMismatch(hashMismatch.index(), standing);
   }
 
   /** Returns the verdict for a member that has verified its store but that no majority confirms. */
-  private static Verdict judge(
-      long memberId, Cluster cluster, Dispute dispute, Map<Long, CompareAnswer> hashes) {
+  private static Verdict verdictAfterVerification(
+      long memberId, Cluster cluster, HashMismatch hashMismatch, Map<Long, CompareAnswer> hashes) {
     List<CompareAnswer> verified = new ArrayList<>();
     int undecided = 0;
     boolean lostDissenter = false;
@@ -124,7 +131,7 @@ public final class ComparisonDecision {
       if (vote != null && vote.getVerified()) {
         verified.add(vote);
       } else if (vote == null && cluster.needsStore(voterId)) {
-        lostDissenter |= dispute.dissenters().containsKey(voterId);
+        lostDissenter |= hashMismatch.dissenters().containsKey(voterId);
       } else {
         undecided++;
       }

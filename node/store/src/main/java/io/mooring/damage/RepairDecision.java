@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class RepairDecision {
 
   /** A second corruption within this period is treated as a failing disk. */
-  public static final long PROBATION_MS = TimeUnit.DAYS.toMillis(1);
+  public static final long RECURRENCE_WINDOW_MS = TimeUnit.DAYS.toMillis(1);
 
   private static final String REPLACE =
       "run mooring member remove and mooring member add, then start it with an empty data directory"
@@ -25,9 +25,10 @@ public final class RepairDecision {
    *
    * @param alone whether it knows of no other member
    * @param joins whether {@code initial-cluster-state} is "join" or "auto"
-   * @param recurring whether it has already been repaired within the last {@link #PROBATION_MS}
+   * @param recurring whether it has already been repaired within the last {@link
+   *     #RECURRENCE_WINDOW_MS}
    */
-  public record Facts(Damage.Kind kind, boolean alone, boolean joins, boolean recurring) {}
+  public record Facts(Corruption.Kind kind, boolean alone, boolean joins, boolean recurring) {}
 
   /** How a received store relates to this member's Raft log. */
   public enum Fit {
@@ -48,8 +49,8 @@ public final class RepairDecision {
    * Returns why the member must not repair itself and what the operator can do, or null if it may
    * repair itself.
    */
-  public static @Nullable String refusal(Facts facts) {
-    if (facts.kind == Damage.Kind.CONTRADICTED) {
+  public static @Nullable String reasonNotToRepair(Facts facts) {
+    if (facts.kind == Corruption.Kind.CONTRADICTED) {
       return "It may have the last copy of acknowledged writes, so it will not repair itself. To"
           + " keep those writes and discard the cluster's newer ones, stop all members and"
           + " run mooring recover on this one. To discard them instead, empty its data"
@@ -59,22 +60,22 @@ public final class RepairDecision {
       return "There is no other member to repair it from. Move its data directory elsewhere and"
           + " restore a backup with mooring snapshot restore. If you have already restored"
           + " the correct files, run"
-          + (facts.kind == Damage.Kind.STORE ? " mooring verify" : " mooring recover")
+          + (facts.kind == Corruption.Kind.STORE ? " mooring verify" : " mooring recover")
           + " to clear the corruption marker";
     }
     if (facts.recurring) {
       return "Corruption detected twice in 24 hours. Replace the disk, then the member. To allow"
           + " one more automatic repair instead, delete member/REPAIRED";
     }
-    if (facts.kind == Damage.Kind.LOG && !facts.joins) {
+    if (facts.kind == Corruption.Kind.LOG && !facts.joins) {
       return "It cannot safely vote with this Raft log. To replace the member, " + REPLACE;
     }
     return null;
   }
 
   /** Returns the lowest applied index that a usable store can have. */
-  public static long minIndex(Damage.Kind kind, SegmentLog log) {
-    return kind == Damage.Kind.OUTVOTED ? log.commitIndex() : log.previous().index();
+  public static long minIndex(Corruption.Kind kind, SegmentLog log) {
+    return kind == Corruption.Kind.OUTVOTED ? log.commitIndex() : log.previous().index();
   }
 
   /**
@@ -84,7 +85,7 @@ public final class RepairDecision {
    * @param store the last entry applied to the store
    * @param log the Raft log, opened with that entry's index as its anchor
    */
-  public static Fit fit(Damage.Kind kind, EntryId store, SegmentLog log) {
+  public static Fit fit(Corruption.Kind kind, EntryId store, SegmentLog log) {
     if (store.index() < minIndex(kind, log)) {
       return Fit.TOO_OLD;
     }
@@ -92,7 +93,7 @@ public final class RepairDecision {
     if (!held) {
       return store.index() <= log.commitIndex() ? Fit.OTHER_HISTORY : Fit.RESTART_LOG;
     }
-    if (kind != Damage.Kind.OUTVOTED) {
+    if (kind != Corruption.Kind.OUTVOTED) {
       return Fit.KEEP_LOG;
     }
     // After a disk rollback, entries can differ even though their terms match. The log that led to

@@ -4,7 +4,7 @@ import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.api.internalpb.RepairRequest.Need;
 import io.mooring.base.LogThrottle;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -25,7 +25,7 @@ public final class RepairSearch {
   private static final Logger LOG = LoggerFactory.getLogger(RepairSearch.class);
 
   /** RPCs to the other members. The futures complete on the event loop, within the timeout. */
-  public interface Calls {
+  public interface RepairRpcs {
     /** Returns the IDs of the other members, as reported by any that respond. Never fails. */
     Future<List<Long>> members(long timeoutNs);
 
@@ -33,13 +33,13 @@ public final class RepairSearch {
   }
 
   private final Loop loop;
-  private final Calls calls;
+  private final RepairRpcs calls;
   private final RepairRequest request;
   private final long intervalNs;
   private final Promise<Void> outcome;
-  private final LogThrottle progressLines = new LogThrottle(TimeUnit.SECONDS.toNanos(10));
+  private final LogThrottle progressLogThrottle = new LogThrottle(TimeUnit.SECONDS.toNanos(10));
 
-  private int helperTurn;
+  private int helperIndex;
   private volatile String progress = "looking for the other members";
 
   /**
@@ -47,7 +47,7 @@ public final class RepairSearch {
    *
    * @param intervalNs the time between rounds, which is one election timeout
    */
-  public RepairSearch(Loop loop, Calls calls, RepairRequest request, long intervalNs) {
+  public RepairSearch(Loop loop, RepairRpcs calls, RepairRequest request, long intervalNs) {
     this.loop = loop;
     this.calls = calls;
     this.request = request;
@@ -60,11 +60,11 @@ public final class RepairSearch {
    *
    * @return completes once a quorum is confirmed or, if the request only reports that an operator
    *     is needed, after one round. A search for a store continues until {@link #stop}. Fails with
-   *     a {@link StartException} if the cluster has removed this member, or with a proof of
+   *     a {@link StartupException} if the cluster has removed this member, or with a proof of
    *     corruption if the cluster's history conflicts with this member's
    */
   public Future<Void> start() {
-    loop.execute(this::round);
+    loop.execute(this::runRound);
     return outcome.future();
   }
 
@@ -78,7 +78,7 @@ public final class RepairSearch {
     return progress;
   }
 
-  private void round() {
+  private void runRound() {
     if (outcome.future().isComplete()) {
       return;
     }
@@ -90,48 +90,49 @@ public final class RepairSearch {
               if (request.getNeed() == Need.OPERATOR) {
                 outcome.tryComplete();
               } else if (!outcome.future().isComplete()) {
-                if (progressLines.tryAcquire(loop.nowNs())) {
+                if (progressLogThrottle.tryAcquire(loop.nowNs())) {
                   LOG.info("repair: {}", progress);
                 }
-                loop.timer(intervalNs, this::round);
+                loop.timer(intervalNs, this::runRound);
               }
             });
   }
 
   private Future<?> askAll(List<Long> members) {
     if (members.isEmpty() || outcome.future().isComplete()) {
-      progress = waiting("no other member is responding");
+      progress = waitingMessage("no other member is responding");
       return Future.succeededFuture();
     }
-    long helperId = members.get(Math.floorMod(helperTurn, members.size()));
+    long helperId = members.get(Math.floorMod(helperIndex, members.size()));
     RepairRequest notice =
         request.getNeed() == Need.OPERATOR ? request : RepairRequest.getDefaultInstance();
-    List<Future<RepairAnswer>> answers = new ArrayList<>();
+    List<Future<RepairAnswer>> responses = new ArrayList<>();
     for (long memberId : members) {
-      answers.add(
+      responses.add(
           memberId == helperId ? askHelper(helperId) : calls.ask(memberId, notice, timeoutNs()));
     }
-    return Future.join(answers);
+    return Future.join(responses);
   }
 
   private Future<RepairAnswer> askHelper(long helperId) {
     return calls
         .ask(helperId, request, timeoutNs())
         .otherwise(RepairAnswer.newBuilder().setObstacle("it did not respond in time").build())
-        .onSuccess(answer -> answered("member " + Long.toHexString(helperId), answer));
+        .onSuccess(response -> onHelperResponse("member " + Long.toHexString(helperId), response));
   }
 
-  private void answered(String helper, RepairAnswer answer) {
-    if (answer.getRemoved()) {
+  private void onHelperResponse(String helper, RepairAnswer response) {
+    if (response.getRemoved()) {
       outcome.tryFail(
-          new StartException(
+          new StartupException(
               "the member has been permanently removed from the cluster; empty its"
                   + " data directory"));
-    } else if (answer.getOtherHistory()) {
-      outcome.tryFail(Damage.contradictedAt(request.getCommitted().getIndex()).exception());
-    } else if (!answer.getObstacle().isEmpty()) {
-      helperTurn++;
-      progress = waiting(helper + " is not a usable source, because " + answer.getObstacle());
+    } else if (response.getOtherHistory()) {
+      outcome.tryFail(Corruption.contradictedAt(request.getCommitted().getIndex()).exception());
+    } else if (!response.getObstacle().isEmpty()) {
+      helperIndex++;
+      progress =
+          waitingMessage(helper + " is not a usable source, because " + response.getObstacle());
     } else if (request.getNeed() == Need.QUORUM) {
       outcome.tryComplete();
     } else {
@@ -139,7 +140,7 @@ public final class RepairSearch {
     }
   }
 
-  private String waiting(String reason) {
+  private String waitingMessage(String reason) {
     String what =
         request.getNeed() == Need.QUORUM
             ? "the other members to elect a leader without this member"

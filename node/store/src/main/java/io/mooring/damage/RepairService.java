@@ -28,10 +28,10 @@ public final class RepairService {
   private final Loop loop;
   private final Consensus consensus;
   private final MemberLinks links;
-  private final BooleanSupplier disputed;
+  private final BooleanSupplier hasMismatch;
   private final LongFunction<Future<Long>> appliedTerm;
   private final LongPredicate sendStore;
-  private final Map<Long, State> damaged = new ConcurrentHashMap<>();
+  private final Map<Long, State> corrupt = new ConcurrentHashMap<>();
 
   /** The state that a corrupt member last reported. */
   public enum State {
@@ -42,7 +42,7 @@ public final class RepairService {
   /**
    * Creates the service.
    *
-   * @param disputed see {@link StateComparison#isDisputed}
+   * @param hasMismatch see {@link StateComparison#hasMismatch}
    * @param appliedTerm see {@code RaftDriver.appliedTerm}; completes on {@code loop}
    * @param sendStore sends a Raft snapshot to a member unless one is already in flight; returns
    *     false if it cannot send one now
@@ -51,30 +51,30 @@ public final class RepairService {
       Loop loop,
       Consensus consensus,
       MemberLinks links,
-      BooleanSupplier disputed,
+      BooleanSupplier hasMismatch,
       LongFunction<Future<Long>> appliedTerm,
       LongPredicate sendStore) {
     this.loop = loop;
     this.consensus = consensus;
     this.links = links;
-    this.disputed = disputed;
+    this.hasMismatch = hasMismatch;
     this.appliedTerm = appliedTerm;
     this.sendStore = sendStore;
   }
 
   /** Handles a request whose greeting has already been accepted. */
-  public Future<RepairAnswer> answer(RepairRequest request, long deadlineNs) {
+  public Future<RepairAnswer> respond(RepairRequest request, long deadlineNs) {
     long memberId = request.getGreeting().getFrom();
     if (consensus.view().members().get(memberId) == null) {
-      return Future.succeededFuture(answer("it does not know this member"));
+      return Future.succeededFuture(respond("it does not know this member"));
     }
     if (links.connectedNs(memberId) >= 0) {
       return Future.succeededFuture(
-          answer("it is connected to another process with this member's ID"));
+          respond("it is connected to another process with this member's ID"));
     }
     State state =
         request.getNeed() == RepairRequest.Need.OPERATOR ? State.STOPPED : State.REPAIRING;
-    if (damaged.put(memberId, state) != state) {
+    if (corrupt.put(memberId, state) != state) {
       LOG.warn(
           "member {} is corrupted and {}",
           Long.toHexString(memberId),
@@ -90,18 +90,18 @@ public final class RepairService {
       case QUORUM ->
           consensus
               .linearizable(loop, deadlineNs)
-              .map(answer(""))
-              .otherwise(answer("it has no leader"));
-      case NOTHING, OPERATOR -> Future.succeededFuture(answer(""));
-      case UNRECOGNIZED -> Future.succeededFuture(answer("it does not support this request"));
+              .map(respond(""))
+              .otherwise(respond("it has no leader"));
+      case NOTHING, OPERATOR -> Future.succeededFuture(respond(""));
+      case UNRECOGNIZED -> Future.succeededFuture(respond("it does not support this request"));
     };
   }
 
   /** Returns the members that have reported corruption and have not rejoined since. Any thread. */
-  public Map<Long, State> damagedMembers() {
+  public Map<Long, State> corruptMembers() {
     MemberTable members = consensus.view().members();
-    damaged.keySet().removeIf(id -> members.get(id) == null || links.connectedNs(id) >= 0);
-    return new TreeMap<>(damaged);
+    corrupt.keySet().removeIf(id -> members.get(id) == null || links.connectedNs(id) >= 0);
+    return new TreeMap<>(corrupt);
   }
 
   /**
@@ -115,16 +115,16 @@ public final class RepairService {
       return RepairAnswer.newBuilder().setOtherHistory(true).build();
     }
     if (consensus.view().appliedIndex() < request.getMinIndex()) {
-      return answer("it has not applied index " + request.getMinIndex() + " yet");
+      return respond("it has not applied index " + request.getMinIndex() + " yet");
     }
-    if (disputed.getAsBoolean()) {
-      return answer("it has an unresolved state hash mismatch");
+    if (hasMismatch.getAsBoolean()) {
+      return respond("it has an unresolved state hash mismatch");
     }
     boolean sending = sendStore.test(request.getGreeting().getFrom());
-    return answer(sending ? "" : "its last transfer failed; see its server log");
+    return respond(sending ? "" : "its last transfer failed; see its server log");
   }
 
-  private static RepairAnswer answer(String obstacle) {
+  private static RepairAnswer respond(String obstacle) {
     return RepairAnswer.newBuilder().setObstacle(obstacle).build();
   }
 }

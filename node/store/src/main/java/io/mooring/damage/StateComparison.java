@@ -54,7 +54,7 @@ public final class StateComparison extends Periodic {
   private static final int ROUNDS_BEFORE_A_FOLLOWER_ALARMS = 5;
 
   /** RPCs to the other members. */
-  public interface Calls {
+  public interface CompareRpcs {
     /**
      * Requests a member's hash. The future succeeds or fails on the event loop, within the timeout.
      */
@@ -62,7 +62,7 @@ public final class StateComparison extends Periodic {
   }
 
   /** Persistent metadata about this member's store. No method blocks. */
-  public interface Store {
+  public interface StoreMetadata {
     /**
      * Whether the store was received from another member and has not been confirmed since. Survives
      * restarts.
@@ -76,17 +76,17 @@ public final class StateComparison extends Periodic {
     void confirm(long index);
 
     /** Returns the mismatch that the previous run persisted. */
-    Dispute storedDispute();
+    HashMismatch storedHashMismatch();
 
     /** Persists the mismatch asynchronously. */
-    void store(Dispute dispute);
+    void store(HashMismatch hashMismatch);
   }
 
   private final Loop loop;
   private final long memberId;
   private final Consensus consensus;
-  private final Calls calls;
-  private final Store store;
+  private final CompareRpcs calls;
+  private final StoreMetadata store;
   private final Supplier<Future<Void>> verifier;
   private final Supplier<Set<Long>> marked;
   private final FatalHandler fatal;
@@ -101,22 +101,22 @@ public final class StateComparison extends Periodic {
   private @Nullable Future<Void> verification;
 
   /** The members that knew the checkpoint in the last round. */
-  private Set<Long> answered = Set.of();
+  private Set<Long> responded = Set.of();
 
   /**
    * The members that were denied a Raft snapshot during this mismatch and have not responded since.
    */
   private final Set<Long> lagging = new HashSet<>();
 
-  private Dispute dispute;
+  private HashMismatch hashMismatch;
 
   /** The current mismatch, once it has outlasted a round. */
-  private volatile Dispute undecided;
+  private volatile HashMismatch reportedMismatch;
 
   private int roundsWithoutMajority;
   private long nextIndex;
   private long confirmedIndex;
-  private boolean asking;
+  private boolean roundInProgress;
 
   /**
    * Creates a comparison, which serves requests immediately but sends none until {@link #start}.
@@ -124,14 +124,14 @@ public final class StateComparison extends Periodic {
    * @param verifier starts a new verification of the whole store. Its future completes on {@code
    *     loop}, and never succeeds if the store is corrupt
    * @param marked the members that have reported corruption; see {@link
-   *     RepairService#damagedMembers}
+   *     RepairService#corruptMembers}
    */
   public StateComparison(
       Loop loop,
       long memberId,
       Consensus consensus,
-      Calls calls,
-      Store store,
+      CompareRpcs calls,
+      StoreMetadata store,
       Supplier<Future<Void>> verifier,
       Supplier<Set<Long>> marked,
       FatalHandler fatal) {
@@ -144,42 +144,42 @@ public final class StateComparison extends Periodic {
     this.verifier = verifier;
     this.marked = marked;
     this.fatal = fatal;
-    this.dispute = store.storedDispute();
-    this.undecided = dispute;
-    dissenters.addAll(dispute.dissenters().keySet());
+    this.hashMismatch = store.storedHashMismatch();
+    this.reportedMismatch = hashMismatch;
+    dissenters.addAll(hashMismatch.dissenters().keySet());
   }
 
   /**
    * Whether a voter has reported a different state, and no majority has confirmed this member's
    * state since.
    */
-  public boolean isDisputed() {
-    return dispute.isOpen();
+  public boolean hasMismatch() {
+    return hashMismatch.isUnresolved();
   }
 
   /**
    * Returns the mismatch to report to the operator. A majority usually resolves a mismatch in the
    * next round, so it is not reported before then. Any thread.
    */
-  public Dispute undecidedDispute() {
-    return undecided;
+  public HashMismatch reportedMismatch() {
+    return reportedMismatch;
   }
 
   /**
    * Returns whether this member may send a Raft snapshot to a lagging member, and remembers that
    * member if not.
    */
-  public boolean admitsSnapshot(long receiverId) {
-    if (dispute.isOpen()) {
+  public boolean maySendSnapshot(long receiverId) {
+    if (hashMismatch.isUnresolved()) {
       lagging.add(receiverId);
     }
-    return !dispute.isOpen();
+    return !hashMismatch.isUnresolved();
   }
 
   /** Handles another member's comparison request. */
-  public CompareAnswer answer(CompareRequest request) {
+  public CompareAnswer respond(CompareRequest request) {
     Checkpoint own = checkpoint(request.getIndex());
-    if (own == null || request.getConstruction() != StateHash.CONSTRUCTION) {
+    if (own == null || request.getConstruction() != StateHash.HASH_VERSION) {
       return CompareAnswer.getDefaultInstance();
     }
     long askerId = request.getGreeting().getFrom();
@@ -187,12 +187,13 @@ public final class StateComparison extends Periodic {
     if (dissents) {
       boolean isNews = !dissenters.contains(askerId) && own.index() > confirmedIndex;
       if (isNews && consensus.view().members().voters().contains(askerId)) {
-        remember(
-            dispute.with(askerId, own.index(), false)); // it may be unresponsive by the next round
+        updateMismatch(
+            hashMismatch.with(
+                askerId, own.index(), false)); // it may be unresponsive by the next round
       }
-      noteDissent(askerId, own);
+      recordDissent(askerId, own);
     }
-    if ((dissents || dispute.isOpen()) && !answered.contains(askerId)) {
+    if ((dissents || hashMismatch.isUnresolved()) && !responded.contains(askerId)) {
       nextIndex = own.index(); // otherwise a member that always lags would never get a vote
     }
     return vote(own);
@@ -204,41 +205,41 @@ public final class StateComparison extends Periodic {
     Checkpoint own = checkpoint(nextIndex);
     nextIndex = view.hashCheckpoint().index();
     dissenters.removeIf(id -> view.members().get(id) == null);
-    remember(ComparisonDecision.withoutVoidDissent(cluster(), dispute));
-    if (dispute.isOpen() && (verification == null || verification.failed())) {
+    updateMismatch(ComparisonDecision.withoutObsoleteDissent(cluster(), hashMismatch));
+    if (hashMismatch.isUnresolved() && (verification == null || verification.failed())) {
       verification = verifier.get();
     }
     if (own != null
-        && !asking
-        && (own.index() > confirmedIndex || !dissenters.isEmpty() || dispute.isOpen())) {
-      ask(view.members().list(), own);
+        && !roundInProgress
+        && (own.index() > confirmedIndex || !dissenters.isEmpty() || hashMismatch.isUnresolved())) {
+      requestHashes(view.members().list(), own);
     }
   }
 
-  private void ask(List<Member> members, Checkpoint own) {
+  private void requestHashes(List<Member> members, Checkpoint own) {
     CompareRequest request =
         CompareRequest.newBuilder()
-            .setConstruction(StateHash.CONSTRUCTION)
+            .setConstruction(StateHash.HASH_VERSION)
             .setIndex(own.index())
             .setHash(own.hash())
             .build();
     Map<Long, CompareAnswer> hashes = new TreeMap<>();
-    List<Future<CompareAnswer>> answers = new ArrayList<>();
-    asking = true;
+    List<Future<CompareAnswer>> responses = new ArrayList<>();
+    roundInProgress = true;
     for (Member member : members) {
       long id = member.getID();
       if (id != memberId) {
-        answers.add(
+        responses.add(
             calls
                 .compare(id, request, 2 * INTERVAL_NS)
-                .onSuccess(answer -> hashes.put(id, answer)));
+                .onSuccess(response -> hashes.put(id, response)));
       }
     }
-    Future.join(answers)
+    Future.join(responses)
         .onComplete(
             all -> {
-              asking = false;
-              hashes.values().removeIf(answer -> !answer.getKnown());
+              roundInProgress = false;
+              hashes.values().removeIf(response -> !response.getKnown());
               if (own.equals(
                   checkpoint(own.index()))) { // a Raft snapshot may have replaced the state
                 conclude(own, hashes);
@@ -248,24 +249,24 @@ public final class StateComparison extends Periodic {
 
   private void conclude(Checkpoint own, Map<Long, CompareAnswer> hashes) {
     hashes.forEach(
-        (id, answer) -> {
-          if (answer.getHash() == own.hash()) {
+        (id, response) -> {
+          if (response.getHash() == own.hash()) {
             dissenters.remove(id);
           } else {
-            noteDissent(id, own);
+            recordDissent(id, own);
           }
         });
     if (dissenters.isEmpty()) {
       verification = null;
     }
     hashes.put(memberId, vote(own));
-    answered = hashes.keySet();
-    lagging.removeAll(answered);
+    responded = hashes.keySet();
+    lagging.removeAll(responded);
     Conclusion conclusion =
-        ComparisonDecision.conclude(memberId, cluster(), dispute, own.index(), hashes);
-    remember(conclusion.dispute());
-    if (own.index() >= dispute.index()) {
-      undecided = dispute;
+        ComparisonDecision.conclude(memberId, cluster(), hashMismatch, own.index(), hashes);
+    updateMismatch(conclusion.hashMismatch());
+    if (own.index() >= hashMismatch.index()) {
+      reportedMismatch = hashMismatch;
     }
     Verdict verdict = conclusion.verdict();
     roundsWithoutMajority = verdict == Verdict.NO_MAJORITY ? roundsWithoutMajority + 1 : 0;
@@ -278,7 +279,7 @@ public final class StateComparison extends Periodic {
         String finding =
             "state diverged: a quorum of members has a different state hash "
                 + describe(own, hashes);
-        fatal.fatal("comparison", new Damage(Damage.Kind.OUTVOTED, finding).exception());
+        fatal.fatal("comparison", new Corruption(Corruption.Kind.OUTVOTED, finding).exception());
       }
       case NO_MAJORITY -> raiseAlarm(describe(own, hashes));
       case UNOPPOSED, DISPUTED -> {}
@@ -290,18 +291,18 @@ public final class StateComparison extends Periodic {
     return new Cluster(view.members().voters(), marked.get(), lagging, view.alarms().corrupt());
   }
 
-  private void remember(Dispute now) {
-    if (!now.equals(dispute)) {
-      dispute = now;
+  private void updateMismatch(HashMismatch now) {
+    if (!now.equals(hashMismatch)) {
+      hashMismatch = now;
       store.store(now);
     }
-    if (!now.isOpen()) {
-      undecided = now;
+    if (!now.isUnresolved()) {
+      reportedMismatch = now;
       lagging.clear();
     }
   }
 
-  private void noteDissent(long otherId, Checkpoint own) {
+  private void recordDissent(long otherId, Checkpoint own) {
     if (consensus.view().members().get(otherId) == null) {
       return;
     }
@@ -363,9 +364,9 @@ public final class StateComparison extends Periodic {
   private static String describe(Checkpoint own, Map<Long, CompareAnswer> hashes) {
     StringJoiner text = new StringJoiner(", ", "at index " + own.index() + " (", ")");
     hashes.forEach(
-        (id, answer) ->
+        (id, response) ->
             text.add(
-                "member " + Long.toHexString(id) + " has " + Long.toHexString(answer.getHash())));
+                "member " + Long.toHexString(id) + " has " + Long.toHexString(response.getHash())));
     return text.toString();
   }
 }

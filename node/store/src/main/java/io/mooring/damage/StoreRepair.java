@@ -8,7 +8,7 @@ import io.mooring.log.SegmentLog;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;
 import io.mooring.snapshot.EngineDirectories;
-import io.mooring.snapshot.ReplacementStore;
+import io.mooring.snapshot.ReplacementStoreReceiver;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
@@ -20,10 +20,10 @@ import java.util.function.LongFunction;
  * next opened. A crash at any point leaves the corruption marker and a consistent Raft log and
  * store, so the next startup repeats the repair. Runs on the transfer loop, where it blocks.
  */
-public final class StoreRepair implements ReplacementStore.Installer {
+public final class StoreRepair implements ReplacementStoreReceiver.Installer {
 
   private final Loop work;
-  private final Damage.Kind kind;
+  private final Corruption.Kind kind;
   private final EngineDirectories directories;
   private final LongFunction<SegmentLog> openLog;
   private final Promise<EntryId> installed;
@@ -35,7 +35,7 @@ public final class StoreRepair implements ReplacementStore.Installer {
    */
   public StoreRepair(
       Loop work,
-      Damage.Kind kind,
+      Corruption.Kind kind,
       EngineDirectories directories,
       LongFunction<SegmentLog> openLog) {
     this.work = work;
@@ -114,14 +114,14 @@ public final class StoreRepair implements ReplacementStore.Installer {
         return false;
       }
       if (fit == RepairDecision.Fit.OTHER_HISTORY) {
-        throw Damage.contradictedAt(last.index()).exception();
+        throw Corruption.contradictedAt(last.index()).exception();
       }
-      directories.announce(last);
+      directories.markComplete(last);
       if (fit == RepairDecision.Fit.RESTART_LOG) {
         HardState own = log.hardState();
         log.restart(last, own.term() >= last.term() ? own : new HardState(last.term(), 0));
       }
-      directories.adopt();
+      directories.switchToNext();
       return true;
     } finally {
       log.close(false);

@@ -1,8 +1,8 @@
 /**
  * Handles a member whose data is wrong: the corruption is confined to that member, which is then
- * repaired from the others. Each proof of corruption is a {@link io.mooring.damage.Damage}, which
- * is persisted as a corruption marker in the data directory. A marked member does not participate
- * in Raft. Start with {@link io.mooring.damage.ComparisonDecision} and {@link
+ * repaired from the others. Each proof of corruption is a {@link io.mooring.damage.Corruption},
+ * which is persisted as a corruption marker in the data directory. A marked member does not
+ * participate in Raft. Start with {@link io.mooring.damage.ComparisonDecision} and {@link
  * io.mooring.damage.RepairDecision}.
  *
  * <pre>
@@ -34,11 +34,11 @@
  * </pre>
  *
  * <pre>
- *   ComparisonDecision, RepairDecision   the rules, as pure functions
- *   Dispute                              the mismatch that a member remembers between comparisons
- *   StateComparison                      exchanges state hashes, on a running member
- *   RepairSearch, StoreRepair            request help and install a store, on a marked member
- *   RepairService                        serves repair requests, on a running member
+ *   ComparisonDecision, RepairDecision  the rules, as pure functions
+ *   HashMismatch                        the mismatch that a member remembers between comparisons
+ *   StateComparison                     exchanges state hashes, on a running member
+ *   RepairSearch, StoreRepair           request help and install a store, on a marked member
+ *   RepairService                       serves repair requests, on a running member
  * </pre>
  *
  * <p>Internal: not a supported API.

@@ -82,14 +82,14 @@ final class Checkpointer {
     long intervalNs = interval.ns(loop.nowNs());
     long remainingNs = queue.deadlineNs(slot) - nowNs;
     // Round up, because a checkpointed TTL may be too long but must never be too short.
-    long remainingSeconds = (remainingNs + Lessor.seconds(1) - 1) / Lessor.seconds(1);
+    long remainingSeconds = (remainingNs + Lessor.secondsToNanos(1) - 1) / Lessor.secondsToNanos(1);
     if (!expectsRenewal(slot, remainingNs, intervalNs)
         && remainingSeconds < lease.effectiveSeconds()) {
       if (inFlight || pinned) {
         return false;
       }
       batch.add(checkpoint(lease.id(), remainingSeconds));
-      queue.set(slot, Lessor.CHECKPOINTED, true); // even a failed proposal may be applied
+      queue.setFlag(slot, Lessor.CHECKPOINTED, true); // even a failed proposal may be applied
     }
     queue.dueBy(slot, nowNs + intervalNs);
     return true;
@@ -104,9 +104,9 @@ final class Checkpointer {
    * because the next leader inherits the lease, and inherited leases are never skipped.
    */
   private boolean expectsRenewal(int slot, long remainingNs, long intervalNs) {
-    long ttlNs = Lessor.seconds(queue.ttlSeconds(slot));
-    long patienceNs = Math.max(intervalNs, Math.min(timing.checkpointNs(), ttlNs / 2));
-    return !queue.has(slot, Lessor.INHERITED) && ttlNs - remainingNs < patienceNs;
+    long ttlNs = Lessor.secondsToNanos(queue.ttlSeconds(slot));
+    long renewalWindowNs = Math.max(intervalNs, Math.min(timing.checkpointNs(), ttlNs / 2));
+    return !queue.hasFlag(slot, Lessor.INHERITED) && ttlNs - remainingNs < renewalWindowNs;
   }
 
   /**
@@ -138,8 +138,8 @@ final class Checkpointer {
     return submit(ids.stream().map(id -> checkpoint(id, 0)).toList(), knownIndex)
         .compose(
             outcome -> {
-              if (outcome.refusal() != null) {
-                return Future.failedFuture(outcome.refusal().exception());
+              if (outcome.rejection() != null) {
+                return Future.failedFuture(outcome.rejection().exception());
               }
               if (proposedIn == term) {
                 ids.forEach(this::cleared);
@@ -151,7 +151,7 @@ final class Checkpointer {
   private void cleared(long leaseId) {
     int slot = queue.find(leaseId);
     if (slot != DeadlineQueue.NOT_FOUND) {
-      queue.set(slot, Lessor.CHECKPOINTED, false);
+      queue.setFlag(slot, Lessor.CHECKPOINTED, false);
     }
   }
 
@@ -183,9 +183,9 @@ final class Checkpointer {
   private static final class Interval {
 
     /** TTLs are whole seconds, so shorter intervals gain nothing. */
-    private static final long SHORTEST_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long MIN_NS = TimeUnit.SECONDS.toNanos(2);
 
-    private final long longestNs;
+    private final long maxNs;
     private long term;
     private long leaderId;
 
@@ -193,10 +193,10 @@ final class Checkpointer {
     private long sinceNs;
 
     /** The previous leader's tenure. */
-    private long previousHeldNs;
+    private long previousTenureNs;
 
-    Interval(long longestNs) {
-      this.longestNs = longestNs;
+    Interval(long maxNs) {
+      this.maxNs = maxNs;
     }
 
     void observeLeader(long currentTerm, long currentLeaderId, long nowNs) {
@@ -204,7 +204,7 @@ final class Checkpointer {
         return;
       }
       if (leaderId != 0) {
-        previousHeldNs = nowNs - sinceNs;
+        previousTenureNs = nowNs - sinceNs;
       }
       term = currentTerm;
       leaderId = currentLeaderId;
@@ -213,7 +213,7 @@ final class Checkpointer {
 
     long ns(long nowNs) {
       long heldNs = leaderId == 0 ? 0 : nowNs - sinceNs;
-      return Math.min(longestNs, Math.max(SHORTEST_NS, Math.max(previousHeldNs, heldNs) / 2));
+      return Math.min(maxNs, Math.max(MIN_NS, Math.max(previousTenureNs, heldNs) / 2));
     }
   }
 }

@@ -2,8 +2,8 @@ package io.mooring.lease;
 
 import io.mooring.base.Check;
 import io.mooring.machine.lease.Lease;
-import io.mooring.outage.HoldPolicy;
-import io.mooring.outage.HoldPolicy.Pause;
+import io.mooring.outage.DeferralPolicy;
+import io.mooring.outage.DeferralPolicy.Pause;
 import it.unimi.dsi.fastutil.HashCommon;
 import it.unimi.dsi.fastutil.longs.Long2IntOpenHashMap;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
@@ -97,7 +97,7 @@ final class DeadlineQueue {
    */
   int find(Lease lease) {
     int slot = find(lease.id());
-    return slot != NOT_FOUND && page(slot).grantIndex[at(slot)] == lease.grantIndex()
+    return slot != NOT_FOUND && page(slot).grantIndex[offsetInPage(slot)] == lease.grantIndex()
         ? slot
         : NOT_FOUND;
   }
@@ -113,18 +113,18 @@ final class DeadlineQueue {
     int slot = firstFree;
     if (slot == NOT_FOUND) {
       slot = slotsUsed++;
-      if (at(slot) == 0) {
+      if (offsetInPage(slot) == 0) {
         pages.add(new Page());
       }
     } else {
-      firstFree = page(slot).heapPosition[at(slot)];
+      firstFree = page(slot).heapPosition[offsetInPage(slot)];
     }
     if (size == heap.length) {
       heap = Arrays.copyOf(heap, size + (size >> 1));
     }
     slots(leaseId).put(leaseId, slot);
     Page page = page(slot);
-    int at = at(slot);
+    int at = offsetInPage(slot);
     page.ids[at] = leaseId;
     page.grantIndex[at] = lease.grantIndex();
     page.ttlSeconds[at] = lease.ttlSeconds();
@@ -147,8 +147,8 @@ final class DeadlineQueue {
       siftUp(position, last);
       siftDown(heapPosition(last), last);
     }
-    page(slot).flags[at(slot)] = 0;
-    page(slot).heapPosition[at(slot)] = firstFree;
+    page(slot).flags[offsetInPage(slot)] = 0;
+    page(slot).heapPosition[offsetInPage(slot)] = firstFree;
     firstFree = slot;
   }
 
@@ -184,7 +184,7 @@ final class DeadlineQueue {
 
   /** Sets a lease's next due time, without changing its deadline. */
   void dueAt(int slot, long ns) {
-    page(slot).dueNs[at(slot)] = ns;
+    page(slot).dueNs[offsetInPage(slot)] = ns;
     siftUp(heapPosition(slot), slot);
     siftDown(heapPosition(slot), slot);
   }
@@ -201,7 +201,7 @@ final class DeadlineQueue {
    */
   void extend(int slot, long deadline) {
     Check.that(deadline - deadlineNs(slot) >= 0, "a deadline moved closer (P18)", id(slot));
-    page(slot).deadlineNs[at(slot)] = deadline;
+    page(slot).deadlineNs[offsetInPage(slot)] = deadline;
     if (dueNs(slot) - deadline > 0) {
       dueAt(slot, deadline);
     }
@@ -211,43 +211,44 @@ final class DeadlineQueue {
    * Extends the deadlines that passed during a process pause or fall shortly after it. Due times
    * are unchanged.
    */
-  void paused(long pauseNs, long nowNs, long arrivalNs) {
+  void onPause(long pauseNs, long nowNs, long arrivalNs) {
     pause = pause.next(pauseNs, nowNs, arrivalNs);
   }
 
   /** Clears the given flags on all leases. */
   void clearFlags(int flags) {
     for (int position = 0; position < size; position++) {
-      set(heap[position], flags, false);
+      setFlag(heap[position], flags, false);
     }
   }
 
   /** Returns whether a lease is in the queue and its deadline is at or before {@code timeNs}. */
-  boolean endsBy(long leaseId, long timeNs) {
+  boolean expiresBy(long leaseId, long timeNs) {
     int slot = find(leaseId);
-    return slot != NOT_FOUND && page(slot).deadlineNs[at(slot)] - timeNs <= 0;
+    return slot != NOT_FOUND && page(slot).deadlineNs[offsetInPage(slot)] - timeNs <= 0;
   }
 
   long id(int slot) {
-    return page(slot).ids[at(slot)];
+    return page(slot).ids[offsetInPage(slot)];
   }
 
   long ttlSeconds(int slot) {
-    return page(slot).ttlSeconds[at(slot)];
+    return page(slot).ttlSeconds[offsetInPage(slot)];
   }
 
   long deadlineNs(int slot) {
     long ttlNs = TimeUnit.SECONDS.toNanos(ttlSeconds(slot));
-    return HoldPolicy.deadlineAfter(pause, page(slot).deadlineNs[at(slot)], ttlNs);
+    return DeferralPolicy.deadlineAfter(pause, page(slot).deadlineNs[offsetInPage(slot)], ttlNs);
   }
 
-  boolean has(int slot, int flag) {
-    return (page(slot).flags[at(slot)] & flag) != 0;
+  boolean hasFlag(int slot, int flag) {
+    return (page(slot).flags[offsetInPage(slot)] & flag) != 0;
   }
 
-  void set(int slot, int flag, boolean value) {
+  void setFlag(int slot, int flag, boolean value) {
     byte[] flags = page(slot).flags;
-    flags[at(slot)] = (byte) (value ? flags[at(slot)] | flag : flags[at(slot)] & ~flag);
+    flags[offsetInPage(slot)] =
+        (byte) (value ? flags[offsetInPage(slot)] | flag : flags[offsetInPage(slot)] & ~flag);
   }
 
   /**
@@ -273,16 +274,16 @@ final class DeadlineQueue {
     return pages.get(slot >>> PAGE_BITS);
   }
 
-  private static int at(int slot) {
+  private static int offsetInPage(int slot) {
     return slot & (PAGE_SLOTS - 1);
   }
 
   private long dueNs(int slot) {
-    return page(slot).dueNs[at(slot)];
+    return page(slot).dueNs[offsetInPage(slot)];
   }
 
   private int heapPosition(int slot) {
-    return page(slot).heapPosition[at(slot)];
+    return page(slot).heapPosition[offsetInPage(slot)];
   }
 
   private void siftUp(int from, int slot) {
@@ -323,6 +324,6 @@ final class DeadlineQueue {
 
   private void place(int position, int slot) {
     heap[position] = slot;
-    page(slot).heapPosition[at(slot)] = position;
+    page(slot).heapPosition[offsetInPage(slot)] = position;
   }
 }

@@ -15,8 +15,8 @@ import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.CommandCodec;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.LeaseTable;
-import io.mooring.outage.HoldPolicy;
-import io.mooring.outage.Outages;
+import io.mooring.outage.DeferralPolicy;
+import io.mooring.outage.OutageHistory;
 import io.mooring.outage.PauseDetector;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.Proposals;
@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A ReadIndex waits until the state machine has applied all committed entries, and deleting a
  * million keys keeps the state machine busy for seconds. After waiting for one tick, renewals
- * therefore bypass it; see {@link #bypassMachine}.
+ * therefore bypass it; see {@link #bypassStateMachine}.
  *
  * <p>Renewals forwarded by a follower usually {@linkplain #renewForwarded confirm the leadership
  * themselves}, and are served on arrival. The package comment has a diagram.
@@ -115,7 +115,7 @@ public final class LeaseExpiry implements LeaseSink {
    */
   private volatile boolean leading;
 
-  private volatile @Nullable Outages outages;
+  private volatile @Nullable OutageHistory outages;
   private volatile BooleanSupplier renewable = () -> true;
 
   // The last term in which this member was the leader while no member had its client ports open,
@@ -131,14 +131,14 @@ public final class LeaseExpiry implements LeaseSink {
   private ArrayDeque<Request> waiting = new ArrayDeque<>();
 
   /** The requests covered by the ReadIndex in flight. */
-  private ArrayDeque<Request> proving = new ArrayDeque<>();
+  private ArrayDeque<Request> confirming = new ArrayDeque<>();
 
-  // The total process pause time and total clock offset that observeTime has already handled.
+  // The total process pause time and total clock offset that detectPauseOrJump has already handled.
   private long pausedNs;
   private long offsetNs;
 
-  private long proofRequestedNs;
-  private boolean proofInFlight;
+  private long readIndexRequestedNs;
+  private boolean readIndexInFlight;
   private boolean bypassInFlight;
   private boolean stopped;
 
@@ -167,24 +167,25 @@ public final class LeaseExpiry implements LeaseSink {
     this.deltas = new Mailbox<>(loop, timing.maxWaiting(), this::onDeltas);
     this.requests = new Mailbox<>(loop, timing.maxWaiting(), this::onRequests);
     this.lessor =
-        new Lessor(loop, clock, consensus, proposals, timing, meter, expiryNs, this::observeTime);
+        new Lessor(
+            loop, clock, consensus, proposals, timing, meter, expiryNs, this::detectPauseOrJump);
     this.pauses = new PauseDetector(loop, timing.tickNs());
     this.revocationWaiters = new RevocationWaiters(replies, timing.maxWaiting());
   }
 
   /**
-   * Enables the expiry guard, which lets {@link HoldPolicy} defer expiry. Must be called before the
-   * first tick.
+   * Enables the expiry guard, which lets {@link DeferralPolicy} defer expiry. Must be called before
+   * the first tick.
    */
-  public void enableGuard(GuardSettings settings) {
+  public void enableGuard(ExpiryGuardSettings settings) {
     lessor.enableGuard(settings);
     outages = settings.outages();
   }
 
-  /** Returns {@link Outages#silentMembers}, or 0 if the expiry guard is disabled. */
-  public int silentMembers() {
-    Outages observed = outages;
-    return observed == null ? 0 : observed.silentMembers();
+  /** Returns {@link OutageHistory#disconnectedMembers}, or 0 if the expiry guard is disabled. */
+  public int disconnectedMembers() {
+    OutageHistory observed = outages;
+    return observed == null ? 0 : observed.disconnectedMembers();
   }
 
   /**
@@ -306,7 +307,7 @@ public final class LeaseExpiry implements LeaseSink {
    */
   public Future<long[]> remaining(Loop caller) {
     Reply<long[]> reply = Reply.on(caller);
-    loop.execute(() -> new RemainingTimes(reply, null).readSome(0));
+    loop.execute(() -> new RemainingTimes(reply, null).readSlice(0));
     return reply.promise().future();
   }
 
@@ -319,9 +320,9 @@ public final class LeaseExpiry implements LeaseSink {
    * @return up to {@code limit} pairs of lease ID and remaining nanoseconds, soonest first; empty
    *     unless this member is the leader
    */
-  public Future<long[]> next(Loop caller, long[] among, int limit) {
+  public Future<long[]> nextExpiries(Loop caller, long[] among, int limit) {
     Reply<long[]> reply = Reply.on(caller);
-    loop.execute(() -> new RemainingTimes(reply, new NextExpiries(among, limit)).readSome(0));
+    loop.execute(() -> new RemainingTimes(reply, new NextExpiries(among, limit)).readSlice(0));
     return reply.promise().future();
   }
 
@@ -339,7 +340,7 @@ public final class LeaseExpiry implements LeaseSink {
       this.pairs = new LongArrayList(selection == null ? 2 * lessor.size() : 0);
     }
 
-    void readSome(int fromSlot) {
+    void readSlice(int fromSlot) {
       if (term == 0 || term != lessor.term()) {
         replies.succeed(reply, new long[0]);
         replies.flush();
@@ -353,7 +354,7 @@ public final class LeaseExpiry implements LeaseSink {
         replies.succeed(reply, selection == null ? pairs.toLongArray() : selection.pairs());
         replies.flush();
       } else {
-        loop.execute(() -> readSome(next));
+        loop.execute(() -> readSlice(next));
       }
     }
   }
@@ -364,9 +365,9 @@ public final class LeaseExpiry implements LeaseSink {
    * @param caller the event loop on which the future completes
    * @return up to {@link Limits#LISTED_HELD_LEASES} IDs; empty unless this member is the leader
    */
-  public Future<long[]> held(Loop caller) {
+  public Future<long[]> heldLeases(Loop caller) {
     Promise<long[]> ids = caller.promise();
-    loop.execute(() -> ids.complete(lessor.held(Limits.LISTED_HELD_LEASES)));
+    loop.execute(() -> ids.complete(lessor.heldLeases(Limits.LISTED_HELD_LEASES)));
     return ids.future();
   }
 
@@ -378,7 +379,7 @@ public final class LeaseExpiry implements LeaseSink {
    * @return 0, which is the TTL for a late renewal. Fails if the revocation times out. Fails with
    *     "leader changed" if the term ends first, because the next leader restarts the lease
    */
-  public Future<Long> gone(Loop caller, long leaseId, long term) {
+  public Future<Long> awaitRevocation(Loop caller, long leaseId, long term) {
     Reply<Long> reply = Reply.on(caller);
     loop.execute(
         () -> {
@@ -406,7 +407,7 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Polls a {@link Lessor#settlement}. {@code term} is 0 until a new leader starts tracking
+   * Polls a {@link Lessor#settledCondition}. {@code term} is 0 until a new leader starts tracking
    * deadlines.
    */
   private void settle(Promise<Boolean> led, long term, BooleanSupplier settlement) {
@@ -418,7 +419,7 @@ public final class LeaseExpiry implements LeaseSink {
     if (!leads || (term != 0 && term != lessor.term())) {
       led.complete(false);
     } else if (term == 0 && lessor.term() != 0) {
-      settle(led, lessor.term(), lessor.settlement());
+      settle(led, lessor.term(), lessor.settledCondition());
     } else if (settlement.getAsBoolean()) {
       led.complete(true);
     } else {
@@ -447,16 +448,16 @@ public final class LeaseExpiry implements LeaseSink {
    * whether its clock has jumped. Called before every decision that depends on a deadline, and at
    * least once per tick.
    */
-  private void observeTime() {
+  private void detectPauseOrJump() {
     if (clock.offsetNs() != offsetNs) {
       offsetNs = clock.offsetNs();
-      lessor.jumped();
+      lessor.onClockJump();
     }
     long pauseNs = pauses.pausedNs() - pausedNs;
     pausedNs += pauseNs;
     if (pauseNs > timing.electionTimeoutNs()) {
-      lessor.paused(pauseNs);
-      Outages observed = outages;
+      lessor.onPause(pauseNs);
+      OutageHistory observed = outages;
       if (observed != null) {
         observed.paused(pauseNs);
       }
@@ -464,12 +465,12 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   private void expireDue() {
-    observeTime();
-    Outages observed = outages;
+    detectPauseOrJump();
+    OutageHistory observed = outages;
     if (observed != null) {
       observed.observe();
     }
-    followLeadership();
+    updateLeadership();
     if (lessor.term() != 0) {
       // A load that is still running began before the deltas were lost, so it must finish before
       // the reload starts.
@@ -477,17 +478,17 @@ public final class LeaseExpiry implements LeaseSink {
         lessor.reload();
       }
       lessor.processDue();
-      if (lessor.awaitsProof()) {
-        proveLeadership();
+      if (lessor.awaitsConfirmation()) {
+        confirmLeadership();
       }
-      if (proofInFlight && loop.nowNs() - proofRequestedNs >= timing.tickNs()) {
-        bypassMachine();
+      if (readIndexInFlight && loop.nowNs() - readIndexRequestedNs >= timing.tickNs()) {
+        bypassStateMachine();
       }
     }
   }
 
   /** Promotes or demotes the lessor when leadership has changed. */
-  private void followLeadership() {
+  private void updateLeadership() {
     RaftStatus status = consensus.status();
     lessor.observeLeader(status.term(), status.leaderId());
     // Until a new leader has applied an entry of its own term, it may be missing the previous
@@ -512,7 +513,7 @@ public final class LeaseExpiry implements LeaseSink {
       deltasLost.set(false);
       leading = true;
       lessor.promote(leadingTerm, Math.min(startupNs, MAX_STARTUP_EXTENSION_NS));
-      proveIfRequestsWait();
+      confirmIfRequestsWaiting();
     }
   }
 
@@ -528,15 +529,15 @@ public final class LeaseExpiry implements LeaseSink {
       for (LeaseDelta.Change change : delta.changes()) {
         long id = change.leaseId();
         switch (change.kind()) {
-          case GRANTED -> lessor.granted(table.get(id));
+          case GRANTED -> lessor.onGranted(table.get(id));
           case REVOKED -> {
-            lessor.revoked(id, table.get(id));
-            revocationWaiters.revoked(id);
+            lessor.onRevoked(id, table.get(id));
+            revocationWaiters.onRevoked(id);
           }
           case CHECKPOINTED -> {} // proposed by the lessor itself
         }
       }
-      lessor.knownUpTo(delta.appliedIndex());
+      lessor.advanceKnownIndex(delta.appliedIndex());
     }
     replies.flush();
   }
@@ -545,7 +546,7 @@ public final class LeaseExpiry implements LeaseSink {
     int leases = 0;
     for (Request request : turn) {
       leases += request.ids.length;
-      if (leases - request.ids.length >= timing.turnLeases() || !tryServeConfirmed(request)) {
+      if (leases - request.ids.length >= timing.leasesPerTask() || !tryServeConfirmed(request)) {
         waiting.add(request);
       }
     }
@@ -553,25 +554,25 @@ public final class LeaseExpiry implements LeaseSink {
       replies.fail(waiting.removeLast().reply, BackPressure.Reason.RENEWALS.exception());
     }
     replies.flush();
-    proveIfRequestsWait();
+    confirmIfRequestsWaiting();
   }
 
   private boolean tryServeConfirmed(Request request) {
     Confirmation confirmation = request.confirmation;
-    if (confirmation == null || !leadsIn(confirmation.term)) {
+    if (confirmation == null || !isLeaderIn(confirmation.term)) {
       return false;
     }
-    observeTime();
+    detectPauseOrJump();
     return tryServeUnaffected(request, grantedOrRevoked(confirmation.unapplied));
   }
 
-  private boolean leadsIn(long term) {
+  private boolean isLeaderIn(long term) {
     return term == lessor.term() && term == consensus.status().term();
   }
 
-  private void proveIfRequestsWait() {
+  private void confirmIfRequestsWaiting() {
     if (!waiting.isEmpty()) {
-      proveLeadership();
+      confirmLeadership();
     }
   }
 
@@ -579,63 +580,63 @@ public final class LeaseExpiry implements LeaseSink {
    * Requests one ReadIndex for all currently waiting requests, and serves them when it completes.
    * Requests that arrive in the meantime wait for the next one.
    */
-  private void proveLeadership() {
+  private void confirmLeadership() {
     long term = lessor.term();
-    if (proofInFlight || term == 0) {
+    if (readIndexInFlight || term == 0) {
       return;
     }
-    proofInFlight = true;
+    readIndexInFlight = true;
     long requestedNs = clock.nowNs();
     ArrayDeque<Request> batch = waiting;
-    proving = batch;
-    proofRequestedNs = loop.nowNs();
+    confirming = batch;
+    readIndexRequestedNs = loop.nowNs();
     waiting = new ArrayDeque<>();
     consensus
         .linearizable(loop, loop.nowNs() + timing.requestTimeoutNs())
         .onComplete(
-            proof -> {
-              if (proof.failed()) {
-                extendAndFail(batch, term, proof.cause());
-                proofEnded();
+            readIndex -> {
+              if (readIndex.failed()) {
+                extendAndFail(batch, term, readIndex.cause());
+                onReadIndexDone();
               } else if (consensus.status().term() != term) {
-                waitAgain(batch); // the ReadIndex was requested in a term that has ended
-                proofEnded();
+                requeue(batch); // the ReadIndex was requested in a term that has ended
+                onReadIndexDone();
               } else {
-                serveProven(batch, term, requestedNs);
+                serveConfirmedBatch(batch, term, requestedNs);
               }
             });
   }
 
-  private void proofEnded() {
-    proofInFlight = false;
-    proving.clear();
+  private void onReadIndexDone() {
+    readIndexInFlight = false;
+    confirming.clear();
     replies.flush();
-    proveIfRequestsWait();
+    confirmIfRequestsWaiting();
   }
 
   /**
    * Serves a confirmed batch, spread over several tasks so that the event loop stays responsive.
    */
-  private void serveProven(ArrayDeque<Request> batch, long term, long requestedNs) {
+  private void serveConfirmedBatch(ArrayDeque<Request> batch, long term, long requestedNs) {
     if (term != lessor.term()) {
-      waitAgain(batch);
-      proofEnded();
+      requeue(batch);
+      onReadIndexDone();
       return;
     }
-    observeTime();
-    serveSome(batch);
+    detectPauseOrJump();
+    serveSlice(batch);
     if (!batch.isEmpty()) {
       replies.flush();
-      loop.execute(() -> serveProven(batch, term, requestedNs));
+      loop.execute(() -> serveConfirmedBatch(batch, term, requestedNs));
       return;
     }
-    lessor.proven(requestedNs);
+    lessor.onLeadershipConfirmed(requestedNs);
     // If no expiry was waiting for this ReadIndex, leave the due leases to the next tick, which
     // revokes them in one proposal instead of one per ReadIndex.
-    if (lessor.awaitsProof()) {
+    if (lessor.awaitsConfirmation()) {
       lessor.processDue();
     }
-    proofEnded();
+    onReadIndexDone();
   }
 
   /**
@@ -643,10 +644,10 @@ public final class LeaseExpiry implements LeaseSink {
    * restart it with the checkpointed TTL. The checkpoint is therefore cleared before the lease is
    * renewed. Otherwise, the renewal would promise more time than the lease might get (P18).
    */
-  private void serveSome(ArrayDeque<Request> batch) {
+  private void serveSlice(ArrayDeque<Request> batch) {
     ArrayDeque<Request> checkpointed = new ArrayDeque<>();
     List<Long> toClear = new ArrayList<>();
-    for (int leases = 0; !batch.isEmpty() && leases < timing.turnLeases(); ) {
+    for (int leases = 0; !batch.isEmpty() && leases < timing.leasesPerTask(); ) {
       Request request = batch.remove();
       leases += request.ids.length;
       int before = toClear.size();
@@ -682,13 +683,13 @@ public final class LeaseExpiry implements LeaseSink {
               if (done.failed()) {
                 extendAndFail(batch, term, done.cause());
               } else if (term != lessor.term()) {
-                waitAgain(batch);
+                requeue(batch);
               } else {
-                observeTime();
+                detectPauseOrJump();
                 batch.forEach(request -> serve(request, lessor.slots(request.ids)));
               }
               replies.flush();
-              proveIfRequestsWait();
+              confirmIfRequestsWaiting();
             });
   }
 
@@ -698,8 +699,8 @@ public final class LeaseExpiry implements LeaseSink {
    * not affect, the current view is as good as a newer one (P20), because the lessor itself
    * proposed this term's expiries and checkpoints, and has flagged the leases involved.
    */
-  private void bypassMachine() {
-    if (bypassInFlight || (proving.isEmpty() && waiting.isEmpty())) {
+  private void bypassStateMachine() {
+    if (bypassInFlight || (confirming.isEmpty() && waiting.isEmpty())) {
       return;
     }
     bypassInFlight = true;
@@ -729,14 +730,14 @@ public final class LeaseExpiry implements LeaseSink {
    * for the state machine.
    */
   private void serveUnaffected(Set<Long> affected, long term, long requestedNs) {
-    if (!leadsIn(term)) {
+    if (!isLeaderIn(term)) {
       return;
     }
-    observeTime();
+    detectPauseOrJump();
     int leases = 0;
-    for (ArrayDeque<Request> queue : List.of(proving, waiting)) {
+    for (ArrayDeque<Request> queue : List.of(confirming, waiting)) {
       for (Iterator<Request> rest = queue.iterator();
-          rest.hasNext() && leases < timing.turnLeases(); ) {
+          rest.hasNext() && leases < timing.leasesPerTask(); ) {
         Request request = rest.next();
         if (request.requestedNs - requestedNs < 0 && tryServeUnaffected(request, affected)) {
           rest.remove();
@@ -745,7 +746,7 @@ public final class LeaseExpiry implements LeaseSink {
       }
     }
     replies.flush();
-    if (leases >= timing.turnLeases()) {
+    if (leases >= timing.leasesPerTask()) {
       loop.execute(() -> serveUnaffected(affected, term, requestedNs));
     }
   }
@@ -779,7 +780,7 @@ public final class LeaseExpiry implements LeaseSink {
     replies.succeed(request.reply, results);
   }
 
-  private void waitAgain(ArrayDeque<Request> batch) {
+  private void requeue(ArrayDeque<Request> batch) {
     if (stopped) {
       fail(batch, EtcdError.STOPPED.exception());
     } else {
@@ -793,7 +794,7 @@ public final class LeaseExpiry implements LeaseSink {
    */
   private void extendAndFail(ArrayDeque<Request> batch, long term, Throwable cause) {
     if (term == lessor.term()) {
-      observeTime();
+      detectPauseOrJump();
       for (Request request : batch) {
         if (request.kind == Kind.RENEW) {
           for (int slot : lessor.slots(request.ids)) {

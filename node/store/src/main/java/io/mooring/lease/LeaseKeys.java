@@ -1,8 +1,8 @@
 package io.mooring.lease;
 
 import com.google.protobuf.ByteString;
+import io.mooring.outage.DeferralPolicy;
 import io.mooring.outage.GuardedPrefix;
-import io.mooring.outage.HoldPolicy;
 import io.vertx.core.Future;
 import java.util.List;
 
@@ -32,7 +32,7 @@ public interface LeaseKeys {
    *     and all of them are of that kind
    * @param shares its keys under the {@linkplain GuardedPrefix guarded prefixes}
    */
-  record Summary(HoldPolicy.Kind kind, List<Share> shares) {}
+  record Summary(DeferralPolicy.Kind kind, List<Share> shares) {}
 
   /**
    * Looks up leases in the current state. Never blocks.

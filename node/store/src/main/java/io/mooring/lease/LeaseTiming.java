@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
  * @param checkpointTtlSeconds the minimum TTL for a lease to be checkpointed. A shorter lease
  *     restarts with its full TTL when the leader changes. That barely delays its expiry, and saves
  *     writes right after the change, when a registry renews all its leases anyway
- * @param turnLeases the maximum number of leases that one event loop task loads or checks. Renewals
- *     have to wait for that task
+ * @param leasesPerTask the maximum number of leases that one event loop task loads or checks.
+ *     Renewals have to wait for that task
  * @param maxWaiting the maximum number of queued requests, and separately of queued lease deltas
  */
 public record LeaseTiming(
@@ -32,7 +32,7 @@ public record LeaseTiming(
     long checkpointNs,
     int checkpointLeases,
     long checkpointTtlSeconds,
-    int turnLeases,
+    int leasesPerTask,
     int maxWaiting) {
 
   /**

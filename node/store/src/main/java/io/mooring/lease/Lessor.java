@@ -10,7 +10,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseTable;
-import io.mooring.outage.HoldPolicy.Pause;
+import io.mooring.outage.DeferralPolicy.Pause;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.Proposals;
 import io.vertx.core.Future;
@@ -55,11 +55,11 @@ final class Lessor {
   /** The lease has been renewed in this term. */
   static final int RENEWED = 4;
 
-  /** {@link LateLeases} has seen the lease renewed regularly, and it is not running out. */
+  /** {@link ExpiryGuard} has seen the lease renewed regularly, and it is not running out. */
   static final int REGULAR = 8;
 
   /**
-   * {@link LateLeases} tracks the lease as running out, with less than a quarter of its TTL left.
+   * {@link ExpiryGuard} tracks the lease as running out, with less than a quarter of its TTL left.
    */
   static final int RUNNING_OUT = 16;
 
@@ -72,11 +72,11 @@ final class Lessor {
   private final Proposals proposals;
   private final LeaseTiming timing;
   private final LeaseMeter meter;
-  private final Runnable observeTime;
+  private final Runnable detectPauseOrJump;
   private final Checkpointer checkpointer;
   private final BatchSize batchSize;
   private final DeadlineQueue queue = new DeadlineQueue();
-  private final LateLeases late;
+  private final ExpiryGuard guard;
 
   /** The number of renewals waiting for {@link #clearCheckpoints}, by lease ID. */
   private final Long2IntOpenHashMap pinned = new Long2IntOpenHashMap();
@@ -90,15 +90,15 @@ final class Lessor {
   private int revocationsInFlight;
 
   /** When the latest successful ReadIndex was requested. All earlier renewals have been served. */
-  private long provenNs;
+  private long confirmedNs;
 
-  private boolean awaitsProof;
+  private boolean awaitsConfirmation;
 
   /** Whether a task has been queued to continue processing due leases. */
-  private boolean continuing;
+  private boolean continuationScheduled;
 
   /** The latest due time assigned to a postponed lease. */
-  private long lineNs;
+  private long lastPostponedDueNs;
 
   /** The log index up to which the queue reflects all grants and revocations. */
   private long knownIndex;
@@ -107,8 +107,8 @@ final class Lessor {
    * Creates a lessor with no leases.
    *
    * @param expiryNs see {@link LeaseExpiry}
-   * @param observeTime calls {@link #paused} or {@link #jumped} if the process has just been paused
-   *     or its clock has just jumped
+   * @param detectPauseOrJump calls {@link #onPause} or {@link #onClockJump} if the process has just
+   *     been paused or its clock has just jumped
    */
   Lessor(
       Loop loop,
@@ -118,22 +118,22 @@ final class Lessor {
       LeaseTiming timing,
       LeaseMeter meter,
       LongSupplier expiryNs,
-      Runnable observeTime) {
+      Runnable detectPauseOrJump) {
     this.loop = loop;
     this.clock = clock;
-    this.observeTime = observeTime;
+    this.detectPauseOrJump = detectPauseOrJump;
     this.consensus = consensus;
     this.proposals = proposals;
     this.timing = timing;
     this.meter = meter;
     this.checkpointer = new Checkpointer(loop, proposals, timing, queue);
     this.batchSize = new BatchSize(expiryNs, timing.batchLeases());
-    this.late = new LateLeases(clock, queue, meter);
+    this.guard = new ExpiryGuard(clock, queue, meter);
   }
 
   /** See {@link LeaseExpiry#enableGuard}. */
-  void enableGuard(GuardSettings settings) {
-    late.enable(settings);
+  void enableGuard(ExpiryGuardSettings settings) {
+    guard.enable(settings);
   }
 
   /** Returns the term in which this member tracks deadlines, or 0. */
@@ -151,7 +151,7 @@ final class Lessor {
    * DeadlineQueue#remaining}.
    */
   int remaining(int fromSlot, long nowNs, LongArrayList pairs) {
-    return queue.remaining(fromSlot, timing.turnLeases(), nowNs, pairs);
+    return queue.remaining(fromSlot, timing.leasesPerTask(), nowNs, pairs);
   }
 
   /** Records the current leader, or 0 if there is none. Called on every tick. */
@@ -171,10 +171,10 @@ final class Lessor {
     term = newTerm;
     revocationsInFlight = 0;
     checkpointer.promote(newTerm);
-    provenNs = clock.nowNs();
-    awaitsProof = false;
-    lineNs = clock.nowNs();
-    batchSize.begin();
+    confirmedNs = clock.nowNs();
+    awaitsConfirmation = false;
+    lastPostponedDueNs = clock.nowNs();
+    batchSize.reset();
     load(Math.max(timing.electionTimeoutNs(), startupNs));
   }
 
@@ -185,7 +185,7 @@ final class Lessor {
     loading = null;
     queue.clear();
     pinned.clear();
-    late.reset();
+    guard.reset();
   }
 
   // Tracking the set of leases.
@@ -201,18 +201,18 @@ final class Lessor {
 
   private void load(long extraNs) {
     View view = consensus.view();
-    knownUpTo(view.appliedIndex());
+    advanceKnownIndex(view.appliedIndex());
     loading = view.leases().cursor();
-    loadSome(loading, extraNs);
+    loadSlice(loading, extraNs);
   }
 
   /** Loads the leases in several tasks, so that the event loop stays responsive. */
-  private void loadSome(TreeCursor<Lease> from, long extraNs) {
+  private void loadSlice(TreeCursor<Lease> from, long extraNs) {
     if (loading != from) {
       return; // superseded by another term or another load
     }
     View view = consensus.view();
-    for (int i = 0; i < timing.turnLeases(); i++) {
+    for (int i = 0; i < timing.leasesPerTask(); i++) {
       if (!from.next()) {
         loading = null;
         return;
@@ -223,7 +223,7 @@ final class Lessor {
         add(lease, extraNs);
       }
     }
-    loop.execute(() -> loadSome(from, extraNs));
+    loop.execute(() -> loadSlice(from, extraNs));
   }
 
   /**
@@ -232,18 +232,19 @@ final class Lessor {
    */
   private int add(Lease lease, long extraNs) {
     remove(lease.id());
-    int slot = queue.schedule(lease, clock.nowNs() + seconds(lease.effectiveSeconds()) + extraNs);
-    queue.set(slot, CHECKPOINTED, lease.remainingSeconds() > 0);
-    queue.set(slot, INHERITED, extraNs > 0);
-    late.started(slot, clock.nowNs());
-    scheduleNextLook(slot, extraNs);
+    int slot =
+        queue.schedule(lease, clock.nowNs() + secondsToNanos(lease.effectiveSeconds()) + extraNs);
+    queue.setFlag(slot, CHECKPOINTED, lease.remainingSeconds() > 0);
+    queue.setFlag(slot, INHERITED, extraNs > 0);
+    guard.onTtlStarted(slot, clock.nowNs());
+    scheduleNextCheck(slot, extraNs);
     return slot;
   }
 
   private void remove(long leaseId) {
     int slot = queue.find(leaseId);
     if (slot != DeadlineQueue.NOT_FOUND) {
-      late.removing(slot);
+      guard.onRemoval(slot);
       queue.cancel(leaseId);
     }
   }
@@ -254,14 +255,14 @@ final class Lessor {
    * @param current the lease that currently has the granted ID, which may come from a later grant;
    *     null if it has been revoked
    */
-  void granted(@Nullable Lease current) {
+  void onGranted(@Nullable Lease current) {
     if (term != 0 && current != null && queue.find(current) == DeadlineQueue.NOT_FOUND) {
       add(current, 0);
     }
   }
 
   /** Removes a revoked lease, unless the queue already has a later lease with the same ID. */
-  void revoked(long leaseId, @Nullable Lease current) {
+  void onRevoked(long leaseId, @Nullable Lease current) {
     batchSize.countRevoked();
     if (current == null || queue.find(current) == DeadlineQueue.NOT_FOUND) {
       remove(leaseId);
@@ -269,7 +270,7 @@ final class Lessor {
   }
 
   /** Records that the queue reflects all grants and revocations up to a log index. */
-  void knownUpTo(long appliedIndex) {
+  void advanceKnownIndex(long appliedIndex) {
     knownIndex = Math.max(knownIndex, appliedIndex);
   }
 
@@ -328,25 +329,25 @@ final class Lessor {
     if (slot == DeadlineQueue.NOT_FOUND) {
       return 0;
     }
-    if (queue.has(slot, REVOKING)) {
+    if (queue.hasFlag(slot, REVOKING)) {
       return LeaseExpiry.EXPIRING;
     }
     long nowNs = clock.nowNs();
     if (queue.deadlineNs(slot) - requestedNs <= 0) {
-      if (!isHeld(slot, nowNs)) {
+      if (!isExpiryDeferred(slot, nowNs)) {
         return LeaseExpiry.EXPIRING;
       }
-      late.saved(slot, nowNs);
+      guard.onLateRenewal(slot, nowNs);
     }
-    late.renewing(slot, nowNs);
-    queue.set(slot, RENEWED, true);
-    queue.set(slot, INHERITED, false);
+    guard.onRenewal(slot, nowNs);
+    queue.setFlag(slot, RENEWED, true);
+    queue.setFlag(slot, INHERITED, false);
     long ttlSeconds = queue.ttlSeconds(slot);
-    long deadlineNs = nowNs + seconds(ttlSeconds);
+    long deadlineNs = nowNs + secondsToNanos(ttlSeconds);
     if (deadlineNs - queue.deadlineNs(slot) >= 0) { // promote() may have set a later deadline
       queue.extend(slot, deadlineNs);
     }
-    queue.dueBy(slot, late.lookNs(slot));
+    queue.dueBy(slot, guard.nextCheckNs(slot));
     return ttlSeconds;
   }
 
@@ -357,35 +358,36 @@ final class Lessor {
     }
     long nowNs = clock.nowNs();
     long remainingNs = queue.deadlineNs(slot) - nowNs;
-    return remainingNs < 0 && isHeld(slot, nowNs) ? 0 : remainingNs;
+    return remainingNs < 0 && isExpiryDeferred(slot, nowNs) ? 0 : remainingNs;
   }
 
   /** Returns up to {@code limit} IDs of leases whose expiry the guard is deferring. */
-  long[] held(int limit) {
+  long[] heldLeases(int limit) {
     long nowNs = clock.nowNs();
-    return late.mayBeHeld()
-        .filter(slot -> queue.deadlineNs(slot) - nowNs < 0 && isHeld(slot, nowNs))
+    return guard
+        .deferralCandidates()
+        .filter(slot -> queue.deadlineNs(slot) - nowNs < 0 && isExpiryDeferred(slot, nowNs))
         .limit(limit)
         .mapToLong(queue::id)
         .toArray();
   }
 
   /** Returns whether the guard is deferring the expiry of a lease that is past its deadline. */
-  private boolean isHeld(int slot, long nowNs) {
-    return !queue.has(slot, REVOKING) && late.holdNs(slot, nowNs) > 0;
+  private boolean isExpiryDeferred(int slot, long nowNs) {
+    return !queue.hasFlag(slot, REVOKING) && guard.deferralNs(slot, nowNs) > 0;
   }
 
   /** Returns whether a lease can still be renewed and may have a checkpoint. */
   boolean hasCheckpoint(int slot) {
     return slot != DeadlineQueue.NOT_FOUND
-        && queue.has(slot, CHECKPOINTED)
-        && !queue.has(slot, REVOKING);
+        && queue.hasFlag(slot, CHECKPOINTED)
+        && !queue.hasFlag(slot, REVOKING);
   }
 
   /** Compensates the leases for time lost while this process was paused. See {@link Pause}. */
-  void paused(long pauseNs) {
+  void onPause(long pauseNs) {
     if (term != 0) {
-      queue.paused(pauseNs, clock.nowNs(), timing.requestTimeoutNs());
+      queue.onPause(pauseNs, clock.nowNs(), timing.requestTimeoutNs());
     }
   }
 
@@ -393,8 +395,8 @@ final class Lessor {
    * Forgets which leases were renewed regularly, because a clock jump does not mean that clients
    * have been lost. Only the grace period after a cluster outage continues to apply.
    */
-  void jumped() {
-    late.forgetStates();
+  void onClockJump() {
+    guard.resetStates();
     queue.clearFlags(RENEWED | REGULAR | RUNNING_OUT);
   }
 
@@ -402,20 +404,21 @@ final class Lessor {
    * Returns a condition that becomes true once every lease that is now past its deadline has been
    * revoked or had its expiry deferred, and every checkpoint that is now due has been replicated.
    */
-  BooleanSupplier settlement() {
+  BooleanSupplier settledCondition() {
     long nowNs = clock.nowNs();
-    LongArrayList over = new LongArrayList();
+    LongArrayList overdue = new LongArrayList();
     LeaseTable table = consensus.view().leases();
     for (TreeCursor<Lease> all = table.cursor(); all.next(); ) {
       long id = all.value().id();
       slot(table, id); // adds the lease if its grant delta has not arrived yet
-      if (queue.endsBy(id, nowNs)) {
-        over.add(id);
+      if (queue.expiresBy(id, nowNs)) {
+        overdue.add(id);
       }
     }
     return () -> {
-      over.removeIf(id -> !queue.endsBy(id, nowNs) || isHeld(queue.find(id), clock.nowNs()));
-      return over.isEmpty() && !checkpointer.isInFlight() && !queue.isDue(nowNs);
+      overdue.removeIf(
+          id -> !queue.expiresBy(id, nowNs) || isExpiryDeferred(queue.find(id), clock.nowNs()));
+      return overdue.isEmpty() && !checkpointer.isInFlight() && !queue.isDue(nowNs);
     };
   }
 
@@ -427,8 +430,8 @@ final class Lessor {
    *
    * @param requestedNs when the ReadIndex was requested. All earlier renewals must have been served
    */
-  void proven(long requestedNs) {
-    provenNs = requestedNs - provenNs > 0 ? requestedNs : provenNs;
+  void onLeadershipConfirmed(long requestedNs) {
+    confirmedNs = requestedNs - confirmedNs > 0 ? requestedNs : confirmedNs;
   }
 
   /**
@@ -437,44 +440,44 @@ final class Lessor {
    * members are unreachable, cannot serve renewals either. It must not expire a lease whose renewal
    * arrived in time.
    */
-  boolean awaitsProof() {
-    return awaitsProof;
+  boolean awaitsConfirmation() {
+    return awaitsConfirmation;
   }
 
   /**
    * Schedules a lease for whichever comes first: its next checkpoint, the start of running out, or
    * its deadline.
    */
-  private void scheduleNextLook(int slot, long extraNs) {
-    queue.dueAt(slot, late.lookNs(slot));
+  private void scheduleNextCheck(int slot, long extraNs) {
+    queue.dueAt(slot, guard.nextCheckNs(slot));
     checkpointer.schedule(slot, clock.nowNs() + extraNs);
   }
 
   /** Proposes revocations and checkpoints for the due leases, as far as the limits allow. */
   void processDue() {
     Check.that(term != 0, "expiry without leading (P21)", term);
-    observeTime.run();
+    detectPauseOrJump.run();
     if (consensus.status().term() != term) {
       return; // the next tick will demote this member
     }
-    awaitsProof = false;
+    awaitsConfirmation = false;
     DueLeases due = new DueLeases();
-    queue.poll(clock.nowNs(), timing.turnLeases(), due);
-    late.review(clock.nowNs());
+    queue.poll(clock.nowNs(), timing.leasesPerTask(), due);
+    guard.review(clock.nowNs());
     if (!due.expired.isEmpty()) {
       proposeExpiry(due.expired);
     }
     if (!due.checkpoints.isEmpty()) {
       checkpointer.propose(due.checkpoints, knownIndex);
     }
-    if (!due.mustWait && !continuing && queue.isDue(clock.nowNs())) {
-      continuing = true;
+    if (!due.mustWait && !continuationScheduled && queue.isDue(clock.nowNs())) {
+      continuationScheduled = true;
       loop.execute(this::continueDue); // lets queued renewals run first
     }
   }
 
   private void continueDue() {
-    continuing = false;
+    continuationScheduled = false;
     if (term != 0) {
       processDue();
     }
@@ -503,12 +506,12 @@ final class Lessor {
       } else if (queue.find(lease) != slot) {
         // The ID was revoked and granted again, so this deadline belongs to the older lease (P18).
         add(lease, 0);
-      } else if (late.beginsToRunOut(slot, nowNs)) {
-        scheduleNextLook(slot, 0);
+      } else if (guard.tryMarkRunningOut(slot, nowNs)) {
+        scheduleNextCheck(slot, 0);
       } else if (queue.deadlineNs(slot) - nowNs > 0) {
-        queue.dueAt(slot, late.lookNs(slot));
+        queue.dueAt(slot, guard.nextCheckNs(slot));
         if (!checkpointer.collect(slot, lease, nowNs, pinned.containsKey(id), checkpoints)) {
-          queue.dueBy(slot, endOfLine(nowNs));
+          queue.dueBy(slot, nextPostponedDueNs(nowNs));
         }
       } else if (pinned.containsKey(id)) {
         queue.dueAt(slot, nowNs + timing.tickNs()); // a renewal that arrived in time is in progress
@@ -525,25 +528,25 @@ final class Lessor {
      * whole queue has to wait.
      */
     private boolean expire(int slot, long nowNs) {
-      if (queue.deadlineNs(slot) - provenNs > 0) {
-        awaitsProof = true;
+      if (queue.deadlineNs(slot) - confirmedNs > 0) {
+        awaitsConfirmation = true;
         return false;
       }
       if (revocationsInFlight >= timing.proposalsInFlight()) {
         return false; // resumes when a proposal completes
       }
-      if (!queue.has(slot, REVOKING)) {
-        long holdNs = late.holdNs(slot, nowNs);
-        if (holdNs > 0 || late.awaitsKeys(slot, nowNs)) {
-          queue.dueAt(slot, endOfLine(nowNs));
-          if (holdNs > 0) {
-            queue.dueBy(slot, nowNs + holdNs);
+      if (!queue.hasFlag(slot, REVOKING)) {
+        long deferralNs = guard.deferralNs(slot, nowNs);
+        if (deferralNs > 0 || guard.awaitsKeys(slot, nowNs)) {
+          queue.dueAt(slot, nextPostponedDueNs(nowNs));
+          if (deferralNs > 0) {
+            queue.dueBy(slot, nowNs + deferralNs);
           }
           return true;
         }
       }
       expired.add(queue.id(slot));
-      queue.set(slot, REVOKING, true);
+      queue.setFlag(slot, REVOKING, true);
       queue.dueAt(slot, nowNs + timing.requestTimeoutNs()); // in case the proposal never completes
       return true;
     }
@@ -563,7 +566,7 @@ final class Lessor {
                 return;
               }
               revocationsInFlight--;
-              boolean applied = done.succeeded() && done.result().refusal() == null;
+              boolean applied = done.succeeded() && done.result().rejection() == null;
               expiryCompleted(ids, applied);
               if (applied) {
                 processDue();
@@ -583,7 +586,7 @@ final class Lessor {
       if (applied && gone) {
         revoked++;
       }
-      if (slot != DeadlineQueue.NOT_FOUND && queue.has(slot, REVOKING)) {
+      if (slot != DeadlineQueue.NOT_FOUND && queue.hasFlag(slot, REVOKING)) {
         if (gone) {
           remove(id);
         } else {
@@ -593,7 +596,7 @@ final class Lessor {
     }
     meter.expired.add(revoked);
     if (applied) {
-      batchSize.applied(ids.size());
+      batchSize.onApplied(ids.size());
     }
   }
 
@@ -602,11 +605,11 @@ final class Lessor {
    * the previous one. Even if a million leases are postponed, each task then checks only a few of
    * them.
    */
-  private long endOfLine(long nowNs) {
+  private long nextPostponedDueNs(long nowNs) {
     long soonNs = nowNs + timing.tickNs();
-    long nextNs = lineNs + timing.tickNs() / timing.checkpointLeases();
-    lineNs = nextNs - soonNs > 0 ? nextNs : soonNs;
-    return lineNs;
+    long nextNs = lastPostponedDueNs + timing.tickNs() / timing.checkpointLeases();
+    lastPostponedDueNs = nextNs - soonNs > 0 ? nextNs : soonNs;
+    return lastPostponedDueNs;
   }
 
   /**
@@ -633,7 +636,7 @@ final class Lessor {
     return checkpointer.clear(ids, knownIndex);
   }
 
-  static long seconds(long count) {
+  static long secondsToNanos(long count) {
     Check.that(count > 0, "a TTL is positive", count);
     return TimeUnit.SECONDS.toNanos(count); // the longest TTL, 9e9 s, just fits in a long
   }
@@ -652,26 +655,26 @@ final class Lessor {
      */
     private static final long BUDGET_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    private static final int FIRST = 32;
+    private static final int INITIAL_LEASES = 32;
 
     private final LongSupplier expiryNs;
-    private final int largest;
+    private final int maxLeases;
     private int leases;
     private long seenNs;
 
     /** Leases revoked since {@link #seenNs} was read. */
     private long revoked;
 
-    BatchSize(LongSupplier expiryNs, int largest) {
+    BatchSize(LongSupplier expiryNs, int maxLeases) {
       this.expiryNs = expiryNs;
-      this.largest = largest;
+      this.maxLeases = maxLeases;
     }
 
     /**
      * Resets the measurements for a new term, so that revocations by other leaders do not count.
      */
-    void begin() {
-      leases = Math.min(FIRST, largest);
+    void reset() {
+      leases = Math.min(INITIAL_LEASES, maxLeases);
       seenNs = expiryNs.getAsLong();
       revoked = 0;
     }
@@ -688,13 +691,13 @@ final class Lessor {
      * Adjusts the batch size after a proposal for {@code proposed} leases has been applied. The
      * measurement may also cover other proposals.
      */
-    void applied(int proposed) {
+    void onApplied(int proposed) {
       if (revoked == 0) {
         return;
       }
       long nowNs = expiryNs.getAsLong();
       long fitting = revoked * BUDGET_NS / Math.max(1, nowNs - seenNs);
-      int most = proposed < leases ? leases : Math.min(2 * leases, largest);
+      int most = proposed < leases ? leases : Math.min(2 * leases, maxLeases);
       leases = (int) Math.max(1, Math.min(most, fitting));
       seenNs = nowNs;
       revoked = 0;

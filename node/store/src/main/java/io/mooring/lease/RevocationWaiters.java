@@ -39,7 +39,7 @@ final class RevocationWaiters {
         .add(new Waiter(term, deadlineNs, reply));
   }
 
-  void revoked(long leaseId) {
+  void onRevoked(long leaseId) {
     List<Waiter> waiters = byLease.remove(leaseId);
     if (waiters != null) {
       count -= waiters.size();
@@ -57,16 +57,16 @@ final class RevocationWaiters {
     }
     for (long leaseId : byLease.keySet().toLongArray()) {
       if (!table.contains(leaseId)) {
-        revoked(leaseId);
+        onRevoked(leaseId);
       }
     }
     for (List<Waiter> waiters : byLease.values()) {
-      waiters.removeIf(waiter -> failIfOver(waiter, nowNs, term));
+      waiters.removeIf(waiter -> failIfStale(waiter, nowNs, term));
     }
     byLease.values().removeIf(List::isEmpty);
   }
 
-  private boolean failIfOver(Waiter waiter, long nowNs, long term) {
+  private boolean failIfStale(Waiter waiter, long nowNs, long term) {
     if (waiter.term == term && nowNs - waiter.deadlineNs < 0) {
       return false;
     }

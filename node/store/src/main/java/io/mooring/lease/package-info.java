@@ -14,8 +14,8 @@
  *   follower                                    leader
  *
  *   client loop  LeaseService: permission
- *                LeaseClient: one message per
- *                  batch, with the Raft term
+ *                RenewalForwarder: one message
+ *                  per batch, with the Raft term
  *   raft loop    PeerNetwork -- Raft stream --&gt; raft loop   RaftDriver: same term? a quorum?
  *                (gRPC if it is congested)                    which commands are unapplied?
  *                                               lease loop  LeaseExpiry: renew now, if confirmed

@@ -73,12 +73,12 @@ final class AuthStore {
    *
    * @param index the command's log index
    */
-  Result apply(WriteBatch batch, long index, AuthCommand command) {
+  CommandResult apply(WriteBatch batch, long index, AuthCommand command) {
     return switch (command.getBodyCase()) {
       case ENABLE -> enable(batch);
       case DISABLE -> disable(batch);
       case STATUS ->
-          Result.done(
+          CommandResult.done(
               AuthStatusResponse.newBuilder()
                   .setEnabled(table.enabled())
                   .setAuthRevision(table.revision())
@@ -86,7 +86,8 @@ final class AuthStore {
       case USER_ADD -> addUser(batch, command.getUserAdd());
       case USER_GET -> getUser(command.getUserGet());
       case USER_LIST ->
-          Result.done(AuthUserListResponse.newBuilder().addAllUsers(table.userNames()).build());
+          CommandResult.done(
+              AuthUserListResponse.newBuilder().addAllUsers(table.userNames()).build());
       case USER_DELETE -> deleteUser(batch, command.getUserDelete());
       case USER_CHANGE_PASSWORD -> changePassword(batch, command.getUserChangePassword());
       case USER_GRANT_ROLE -> grantRole(batch, command.getUserGrantRole());
@@ -94,7 +95,8 @@ final class AuthStore {
       case ROLE_ADD -> addRole(batch, command.getRoleAdd());
       case ROLE_GET -> getRole(command.getRoleGet());
       case ROLE_LIST ->
-          Result.done(AuthRoleListResponse.newBuilder().addAllRoles(table.roleNames()).build());
+          CommandResult.done(
+              AuthRoleListResponse.newBuilder().addAllRoles(table.roleNames()).build());
       case ROLE_DELETE -> deleteRole(batch, command.getRoleDelete());
       case ROLE_GRANT_PERMISSION -> grantPermission(batch, command.getRoleGrantPermission());
       case ROLE_REVOKE_PERMISSION -> revokePermission(batch, command.getRoleRevokePermission());
@@ -104,42 +106,42 @@ final class AuthStore {
     };
   }
 
-  private Result enable(WriteBatch batch) {
+  private CommandResult enable(WriteBatch batch) {
     if (!table.enabled()) {
       User root = table.user(AuthTable.ROOT);
       if (root == null) {
-        return Result.refused(EtcdError.ROOT_USER_MISSING);
+        return CommandResult.rejected(EtcdError.ROOT_USER_MISSING);
       }
       if (!root.getRolesList().contains(AuthTable.ROOT)) {
-        return Result.refused(EtcdError.ROOT_ROLE_MISSING);
+        return CommandResult.rejected(EtcdError.ROOT_ROLE_MISSING);
       }
       put(batch, table.state().toBuilder().setEnabled(true).build());
     }
-    return Result.done(AuthEnableResponse.getDefaultInstance());
+    return CommandResult.done(AuthEnableResponse.getDefaultInstance());
   }
 
-  private Result disable(WriteBatch batch) {
+  private CommandResult disable(WriteBatch batch) {
     if (table.enabled()) {
       long revision = table.revision() + 1;
       put(
           batch,
           AuthState.newBuilder().setRevision(revision).setDisabledRevision(revision).build());
     }
-    return Result.done(AuthDisableResponse.getDefaultInstance());
+    return CommandResult.done(AuthDisableResponse.getDefaultInstance());
   }
 
-  private Result addUser(WriteBatch batch, AuthUserAddRequest request) {
+  private CommandResult addUser(WriteBatch batch, AuthUserAddRequest request) {
     if (request.getName().isEmpty()) {
-      return Result.refused(EtcdError.USER_EMPTY);
+      return CommandResult.rejected(EtcdError.USER_EMPTY);
     }
     if (table.user(request.getName()) != null) {
-      return Result.refused(EtcdError.USER_EXISTS);
+      return CommandResult.rejected(EtcdError.USER_EXISTS);
     }
     ByteString password = ByteString.EMPTY;
     if (!request.getOptions().getNoPassword()) {
       ByteString given = passwordHash(request.getHashedPassword());
       if (given == null) {
-        return Result.refused(EtcdError.NO_PASSWORD_USER);
+        return CommandResult.rejected(EtcdError.NO_PASSWORD_USER);
       }
       password = given;
     }
@@ -150,100 +152,101 @@ final class AuthStore {
             .setOptions(request.getOptions())
             .build();
     putWithNewCredentials(batch, user);
-    return Result.done(AuthUserAddResponse.getDefaultInstance());
+    return CommandResult.done(AuthUserAddResponse.getDefaultInstance());
   }
 
-  private Result getUser(AuthUserGetRequest request) {
+  private CommandResult getUser(AuthUserGetRequest request) {
     User user = table.user(request.getName());
     return user == null
-        ? Result.refused(EtcdError.USER_NOT_FOUND)
-        : Result.done(AuthUserGetResponse.newBuilder().addAllRoles(user.getRolesList()).build());
+        ? CommandResult.rejected(EtcdError.USER_NOT_FOUND)
+        : CommandResult.done(
+            AuthUserGetResponse.newBuilder().addAllRoles(user.getRolesList()).build());
   }
 
-  private Result deleteUser(WriteBatch batch, AuthUserDeleteRequest request) {
+  private CommandResult deleteUser(WriteBatch batch, AuthUserDeleteRequest request) {
     String name = request.getName();
     if (table.enabled() && name.equals(AuthTable.ROOT)) {
-      return Result.refused(EtcdError.INVALID_AUTH_MANAGEMENT);
+      return CommandResult.rejected(EtcdError.INVALID_AUTH_MANAGEMENT);
     }
     if (table.user(name) == null) {
-      return Result.refused(EtcdError.USER_NOT_FOUND);
+      return CommandResult.rejected(EtcdError.USER_NOT_FOUND);
     }
     hash.tableDelete(batch, Table.AUTH_USER, AuthTable.key(name));
     table = table.withoutUser(name);
-    raiseRevision(batch);
-    return Result.done(AuthUserDeleteResponse.getDefaultInstance());
+    incrementRevision(batch);
+    return CommandResult.done(AuthUserDeleteResponse.getDefaultInstance());
   }
 
-  private Result changePassword(WriteBatch batch, AuthUserChangePasswordRequest request) {
+  private CommandResult changePassword(WriteBatch batch, AuthUserChangePasswordRequest request) {
     User user = table.user(request.getName());
     if (user == null) {
-      return Result.refused(EtcdError.USER_NOT_FOUND);
+      return CommandResult.rejected(EtcdError.USER_NOT_FOUND);
     }
     ByteString password = ByteString.EMPTY;
     if (!user.getOptions().getNoPassword()) {
       ByteString given = passwordHash(request.getHashedPassword());
       if (given == null) {
-        return Result.refused(EtcdError.NO_PASSWORD_USER);
+        return CommandResult.rejected(EtcdError.NO_PASSWORD_USER);
       }
       password = given;
     }
     putWithNewCredentials(batch, user.toBuilder().setPassword(password).build());
-    return Result.done(AuthUserChangePasswordResponse.getDefaultInstance());
+    return CommandResult.done(AuthUserChangePasswordResponse.getDefaultInstance());
   }
 
-  private Result grantRole(WriteBatch batch, AuthUserGrantRoleRequest request) {
+  private CommandResult grantRole(WriteBatch batch, AuthUserGrantRoleRequest request) {
     UserRecord record = table.userRecord(request.getUser());
     if (record == null) {
-      return Result.refused(EtcdError.USER_NOT_FOUND);
+      return CommandResult.rejected(EtcdError.USER_NOT_FOUND);
     }
     String role = request.getRole();
     if (!role.equals(AuthTable.ROOT) && table.role(role) == null) {
-      return Result.refused(EtcdError.ROLE_NOT_FOUND);
+      return CommandResult.rejected(EtcdError.ROLE_NOT_FOUND);
     }
     List<String> roles = new ArrayList<>(record.getUser().getRolesList());
     if (!roles.contains(role)) {
       roles.add(role);
       putRoles(batch, record, roles);
-      raiseRevision(batch);
+      incrementRevision(batch);
     }
-    return Result.done(AuthUserGrantRoleResponse.getDefaultInstance());
+    return CommandResult.done(AuthUserGrantRoleResponse.getDefaultInstance());
   }
 
-  private Result revokeRole(WriteBatch batch, AuthUserRevokeRoleRequest request) {
+  private CommandResult revokeRole(WriteBatch batch, AuthUserRevokeRoleRequest request) {
     String name = request.getName();
     String role = request.getRole();
     if (table.enabled() && name.equals(AuthTable.ROOT) && role.equals(AuthTable.ROOT)) {
-      return Result.refused(EtcdError.INVALID_AUTH_MANAGEMENT);
+      return CommandResult.rejected(EtcdError.INVALID_AUTH_MANAGEMENT);
     }
     UserRecord record = table.userRecord(name);
     if (record == null) {
-      return Result.refused(EtcdError.USER_NOT_FOUND);
+      return CommandResult.rejected(EtcdError.USER_NOT_FOUND);
     }
     List<String> roles = new ArrayList<>(record.getUser().getRolesList());
     if (!roles.remove(role)) {
-      return Result.refused(EtcdError.ROLE_NOT_GRANTED);
+      return CommandResult.rejected(EtcdError.ROLE_NOT_GRANTED);
     }
     putRoles(batch, record, roles);
-    raiseRevision(batch);
-    return Result.done(AuthUserRevokeRoleResponse.getDefaultInstance());
+    incrementRevision(batch);
+    return CommandResult.done(AuthUserRevokeRoleResponse.getDefaultInstance());
   }
 
-  private Result addRole(WriteBatch batch, AuthRoleAddRequest request) {
+  private CommandResult addRole(WriteBatch batch, AuthRoleAddRequest request) {
     if (request.getName().isEmpty()) {
-      return Result.refused(EtcdError.ROLE_EMPTY);
+      return CommandResult.rejected(EtcdError.ROLE_EMPTY);
     }
     if (table.role(request.getName()) != null) {
-      return Result.refused(EtcdError.ROLE_EXISTS);
+      return CommandResult.rejected(EtcdError.ROLE_EXISTS);
     }
     put(batch, Role.newBuilder().setName(ByteString.copyFromUtf8(request.getName())).build());
-    raiseRevision(batch);
-    return Result.done(AuthRoleAddResponse.getDefaultInstance());
+    incrementRevision(batch);
+    return CommandResult.done(AuthRoleAddResponse.getDefaultInstance());
   }
 
-  private Result getRole(AuthRoleGetRequest request) {
+  private CommandResult getRole(AuthRoleGetRequest request) {
     Role role = table.role(request.getRole());
     if (role == null) {
-      return Result.refused(EtcdError.ROLE_NOT_FOUND);
+      return CommandResult.rejected(EtcdError.ROLE_NOT_FOUND);
     }
     AuthRoleGetResponse.Builder response = AuthRoleGetResponse.newBuilder();
     if (request.getRole().equals(AuthTable.ROOT)) {
@@ -252,16 +255,16 @@ final class AuthStore {
     } else {
       response.addAllPerm(role.getKeyPermissionList());
     }
-    return Result.done(response.build());
+    return CommandResult.done(response.build());
   }
 
-  private Result deleteRole(WriteBatch batch, AuthRoleDeleteRequest request) {
+  private CommandResult deleteRole(WriteBatch batch, AuthRoleDeleteRequest request) {
     String name = request.getRole();
     if (table.enabled() && name.equals(AuthTable.ROOT)) {
-      return Result.refused(EtcdError.INVALID_AUTH_MANAGEMENT);
+      return CommandResult.rejected(EtcdError.INVALID_AUTH_MANAGEMENT);
     }
     if (table.role(name) == null) {
-      return Result.refused(EtcdError.ROLE_NOT_FOUND);
+      return CommandResult.rejected(EtcdError.ROLE_NOT_FOUND);
     }
     hash.tableDelete(batch, Table.AUTH_ROLE, AuthTable.key(name));
     table = table.withoutRole(name);
@@ -273,66 +276,68 @@ final class AuthStore {
         putRoles(batch, record, roles);
       }
     }
-    raiseRevision(batch);
-    return Result.done(AuthRoleDeleteResponse.getDefaultInstance());
+    incrementRevision(batch);
+    return CommandResult.done(AuthRoleDeleteResponse.getDefaultInstance());
   }
 
-  private Result grantPermission(WriteBatch batch, AuthRoleGrantPermissionRequest request) {
+  private CommandResult grantPermission(WriteBatch batch, AuthRoleGrantPermissionRequest request) {
     if (!request.hasPerm()) {
-      return Result.refused(EtcdError.PERMISSION_NOT_GIVEN);
+      return CommandResult.rejected(EtcdError.PERMISSION_NOT_GIVEN);
     }
     Permission granted = request.getPerm();
     if (!isValidRange(granted.getKey(), granted.getRangeEnd())) {
-      return Result.refused(EtcdError.INVALID_AUTH_MANAGEMENT);
+      return CommandResult.rejected(EtcdError.INVALID_AUTH_MANAGEMENT);
     }
     Role role = table.role(request.getName());
     if (role == null) {
-      return Result.refused(EtcdError.ROLE_NOT_FOUND);
+      return CommandResult.rejected(EtcdError.ROLE_NOT_FOUND);
     }
     List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
-    permissions.removeIf(known -> isFor(known, granted.getKey(), granted.getRangeEnd()));
+    permissions.removeIf(known -> hasRange(known, granted.getKey(), granted.getRangeEnd()));
     permissions.add(granted);
     permissions.sort((a, b) -> compare(a.getKey(), b.getKey()));
     put(batch, role.toBuilder().clearKeyPermission().addAllKeyPermission(permissions).build());
-    raiseRevision(batch);
-    return Result.done(AuthRoleGrantPermissionResponse.getDefaultInstance());
+    incrementRevision(batch);
+    return CommandResult.done(AuthRoleGrantPermissionResponse.getDefaultInstance());
   }
 
-  private Result revokePermission(WriteBatch batch, AuthRoleRevokePermissionRequest request) {
+  private CommandResult revokePermission(
+      WriteBatch batch, AuthRoleRevokePermissionRequest request) {
     Role role = table.role(request.getRole());
     if (role == null) {
-      return Result.refused(EtcdError.ROLE_NOT_FOUND);
+      return CommandResult.rejected(EtcdError.ROLE_NOT_FOUND);
     }
     List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
-    if (!permissions.removeIf(known -> isFor(known, request.getKey(), request.getRangeEnd()))) {
-      return Result.refused(EtcdError.PERMISSION_NOT_GRANTED);
+    if (!permissions.removeIf(known -> hasRange(known, request.getKey(), request.getRangeEnd()))) {
+      return CommandResult.rejected(EtcdError.PERMISSION_NOT_GRANTED);
     }
     put(batch, role.toBuilder().clearKeyPermission().addAllKeyPermission(permissions).build());
-    raiseRevision(batch);
-    return Result.done(AuthRoleRevokePermissionResponse.getDefaultInstance());
+    incrementRevision(batch);
+    return CommandResult.done(AuthRoleRevokePermissionResponse.getDefaultInstance());
   }
 
   /**
    * Validates a new token, which every member learns about through this command. The proposer
    * checked the password against a state that may have changed since.
    */
-  private Result issueToken(long index, IssueToken request) {
+  private CommandResult issueToken(long index, IssueToken request) {
     if (!table.enabled()) {
-      return Result.refused(EtcdError.AUTH_NOT_ENABLED);
+      return CommandResult.rejected(EtcdError.AUTH_NOT_ENABLED);
     }
     UserRecord record = table.userRecord(request.getUser());
     if (record == null) {
-      return Result.refused(EtcdError.AUTH_FAILED);
+      return CommandResult.rejected(EtcdError.AUTH_FAILED);
     }
     if (record.getCredentialRevision() != request.getCredentialRevision()) {
-      return Result.refused(EtcdError.OLD_AUTH_REVISION); // the proposer checks the password again
+      return CommandResult.rejected(
+          EtcdError.OLD_AUTH_REVISION); // the proposer checks the password again
     }
-    return Result.done(IssuedToken.newBuilder().setIndex(index).build());
+    return CommandResult.done(IssuedToken.newBuilder().setIndex(index).build());
   }
 
   /** Stores a user, and invalidates all of that user's earlier tokens. */
   private void putWithNewCredentials(WriteBatch batch, User user) {
-    raiseRevision(batch);
+    incrementRevision(batch);
     put(
         batch,
         UserRecord.newBuilder().setUser(user).setCredentialRevision(table.revision()).build());
@@ -360,7 +365,7 @@ final class AuthStore {
     table = table.with(state);
   }
 
-  private void raiseRevision(WriteBatch batch) {
+  private void incrementRevision(WriteBatch batch) {
     put(batch, table.state().toBuilder().setRevision(table.revision() + 1).build());
   }
 
@@ -381,7 +386,7 @@ final class AuthStore {
         && (rangeEnd.isEmpty() || rangeEnd.equals(OPEN_END) || compare(key, rangeEnd) < 0);
   }
 
-  private static boolean isFor(Permission permission, ByteString key, ByteString rangeEnd) {
+  private static boolean hasRange(Permission permission, ByteString key, ByteString rangeEnd) {
     return permission.getKey().equals(key) && permission.getRangeEnd().equals(rangeEnd);
   }
 

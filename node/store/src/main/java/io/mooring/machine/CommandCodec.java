@@ -6,7 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
-import io.mooring.machine.mvcc.Validation;
+import io.mooring.machine.mvcc.RequestValidation;
 import java.io.IOException;
 
 /**
@@ -54,7 +54,7 @@ public final class CommandCodec {
         UnsafeByteOperations.unsafeWrap(entry, HEADER_BYTES, entry.length - HEADER_BYTES)
             .newCodedInput();
     in.enableAliasing(true);
-    in.setRecursionLimit(Validation.DECODE_RECURSION_LIMIT);
+    in.setRecursionLimit(RequestValidation.DECODE_RECURSION_LIMIT);
     try {
       return Command.parseFrom(in, ExtensionRegistryLite.getEmptyRegistry());
     } catch (IOException e) {

@@ -39,12 +39,12 @@ final class LargeDeletes {
       LongPredicate leaseExists,
       int minKeys,
       Map<Long, List<byte[]>> smallLeases) {
-    Footprint footprint = Footprint.of(command);
+    CommandFootprint footprint = CommandFootprint.of(command);
     if (!footprint.isUnbounded()) {
       return List.of();
     }
     return footprint.deletes().isEmpty()
-        ? leases(footprint.endedLeases(), newest, leaseExists, minKeys, smallLeases)
+        ? leases(footprint.revokedLeases(), newest, leaseExists, minKeys, smallLeases)
         : ranges(footprint.deletes(), newest, minKeys);
   }
 
@@ -81,7 +81,7 @@ final class LargeDeletes {
       }
       List<byte[]> keys =
           exists.test(id)
-              ? LeaseRows.attachedKeys(newest, id, LeaseRows.nothing(), minKeys)
+              ? LeaseRows.attachedKeys(newest, id, LeaseRows.emptyValue(), minKeys)
               : List.of();
       found += keys.size();
       if (keys.size() == minKeys) {

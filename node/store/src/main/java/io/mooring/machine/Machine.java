@@ -38,7 +38,7 @@ import io.mooring.machine.mvcc.DeferredReads;
 import io.mooring.machine.mvcc.DeleteTarget;
 import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.machine.mvcc.KeyWriter;
-import io.mooring.machine.mvcc.Transaction;
+import io.mooring.machine.mvcc.TxnExecutor;
 import io.mooring.machine.mvcc.TxnShape;
 import java.util.HashMap;
 import java.util.List;
@@ -71,7 +71,7 @@ public final class Machine {
    * The lease keys that {@link #largeDeletes} has read since the last command, cached so that an
    * expiry reads them only once.
    */
-  private final Map<Long, List<byte[]>> keysOfLeases = new HashMap<>();
+  private final Map<Long, List<byte[]>> leaseKeyCache = new HashMap<>();
 
   private long appliedIndex;
   private long appliedTerm;
@@ -180,7 +180,7 @@ public final class Machine {
   /** Skips an entry that holds no command. */
   public void skip(long index, long term) {
     advance(index, term);
-    hash.applied(index, revision, compactRevision);
+    hash.onApplied(index, revision, compactRevision);
   }
 
   private void advance(long index, long term) {
@@ -209,8 +209,8 @@ public final class Machine {
       InlineReadBudget budget) {
     advance(index, term);
     Outcome outcome = execute(batch, index, term, command, effects, budget);
-    keysOfLeases.clear();
-    hash.applied(index, revision, compactRevision);
+    leaseKeyCache.clear();
+    hash.onApplied(index, revision, compactRevision);
     return outcome;
   }
 
@@ -221,9 +221,9 @@ public final class Machine {
       Command command,
       Effects effects,
       InlineReadBudget budget) {
-    WireError refusal = refusal(batch, command);
-    if (refusal != null) {
-      return Outcome.refused(revision, refusal);
+    WireError rejection = checkAlarmsAndPermissions(batch, command);
+    if (rejection != null) {
+      return Outcome.rejected(revision, rejection);
     }
     return switch (command.getBodyCase()) {
       case PUT -> put(batch, command.getPut(), effects, budget);
@@ -249,7 +249,7 @@ public final class Machine {
       case PROMOTE_MEMBER -> outcomeOf(cluster.promote(batch, command.getPromoteMember()));
       case CHECK_STATE ->
           Outcome.done(revision); // a no-op from older releases; the hash may be wrong
-      case AUTH -> authenticate(batch, index, command.getAuth(), effects);
+      case AUTH -> applyAuthCommand(batch, index, command.getAuth(), effects);
       case BODY_NOT_SET ->
           throw new IllegalStateException("entry " + index + " holds an unknown command");
     };
@@ -263,16 +263,16 @@ public final class Machine {
    * @param minKeys the number of keys at which a delete counts as large; at least 1
    */
   public List<DeleteTarget> largeDeletes(Command command, VersionReader newest, int minKeys) {
-    return LargeDeletes.of(command, newest, leases::exists, minKeys, keysOfLeases);
+    return LargeDeletes.of(command, newest, leases::exists, minKeys, leaseKeyCache);
   }
 
   /**
    * Returns the error if an alarm or the caller's permissions forbid a command, or null otherwise.
    */
-  private @Nullable WireError refusal(WriteBatch batch, Command command) {
-    WireError refusal = refusedByAlarm(command);
-    if (refusal != null || !auth.table().enabled() || command.getByMember()) {
-      return refusal;
+  private @Nullable WireError checkAlarmsAndPermissions(WriteBatch batch, Command command) {
+    WireError rejection = checkAlarms(command);
+    if (rejection != null || !auth.table().enabled() || command.getByMember()) {
+      return rejection;
     }
     return Authorizer.check(
         auth.table(),
@@ -285,7 +285,7 @@ public final class Machine {
    * Returns the error if an active alarm forbids a command, or null otherwise. CORRUPT blocks all
    * writes. NOSPACE blocks only those that need space, so commands that free space still run.
    */
-  private @Nullable WireError refusedByAlarm(Command command) {
+  private @Nullable WireError checkAlarms(Command command) {
     AlarmTable alarms = cluster.alarms();
     if (!alarms.corrupt() && !alarms.noSpace()) {
       return null;
@@ -316,14 +316,14 @@ public final class Machine {
   public static boolean needsSpace(Command command) {
     return command.hasPut()
         || command.hasLeaseGrant()
-        || (command.hasTxn() && TxnShape.puts(command.getTxn()));
+        || (command.hasTxn() && TxnShape.hasPut(command.getTxn()));
   }
 
   private Outcome put(
       WriteBatch batch, PutRequest request, Effects effects, InlineReadBudget budget) {
-    WireError refusal = KeyWriter.checkPut(request, batch, leases::exists);
-    if (refusal != null) {
-      return Outcome.refused(revision, refusal);
+    WireError rejection = KeyWriter.checkPut(request, batch, leases::exists);
+    if (rejection != null) {
+      return Outcome.rejected(revision, rejection);
     }
     KeyWriter writer = keyWriter(batch, effects);
     PutResponse response = writer.put(request, budget.forOneValue());
@@ -342,11 +342,11 @@ public final class Machine {
   private Outcome txn(
       WriteBatch batch, TxnRequest request, Effects effects, InlineReadBudget budget) {
     KeyWriter writer = keyWriter(batch, effects);
-    Transaction.Result result =
-        Transaction.write(request, batch, writer, compactRevision, leases::exists, budget);
-    if (result.refusal() != null) {
+    TxnExecutor.Result result =
+        TxnExecutor.write(request, batch, writer, compactRevision, leases::exists, budget);
+    if (result.rejection() != null) {
       Check.that(!writer.changed(), "a refused transaction has written (M8)");
-      return Outcome.refused(revision, result.refusal());
+      return Outcome.rejected(revision, result.rejection());
     }
     return result.deferred() == null
         ? finish(writer, Check.present(result.response(), "transaction without a response"))
@@ -355,10 +355,10 @@ public final class Machine {
 
   private Outcome compact(CompactionRequest request) {
     if (request.getRevision() <= compactRevision) {
-      return Outcome.refused(revision, EtcdError.COMPACTED);
+      return Outcome.rejected(revision, EtcdError.COMPACTED);
     }
     if (request.getRevision() > revision) {
-      return Outcome.refused(revision, EtcdError.FUTURE_REVISION);
+      return Outcome.rejected(revision, EtcdError.FUTURE_REVISION);
     }
     Check.that(request.getRevision() > compactRevision, "compact revision fell (M6)");
     compactRevision = request.getRevision();
@@ -367,9 +367,9 @@ public final class Machine {
   }
 
   private Outcome grant(WriteBatch batch, long index, LeaseGrantRequest request, Effects effects) {
-    WireError refusal = leases.grant(batch, index, request, effects);
-    if (refusal != null) {
-      return Outcome.refused(revision, refusal);
+    WireError rejection = leases.grant(batch, index, request, effects);
+    if (rejection != null) {
+      return Outcome.rejected(revision, rejection);
     }
     return done(
         LeaseGrantResponse.newBuilder().setID(request.getID()).setTTL(request.getTTL()).build());
@@ -378,7 +378,7 @@ public final class Machine {
   private Outcome revoke(WriteBatch batch, LeaseRevokeRequest request, Effects effects) {
     long leaseId = request.getID();
     if (!leases.exists(leaseId)) {
-      return Outcome.refused(revision, EtcdError.LEASE_NOT_FOUND);
+      return Outcome.rejected(revision, EtcdError.LEASE_NOT_FOUND);
     }
     revoke(batch, leaseId, firstKeys(batch, leaseId), effects);
     return done(LeaseRevokeResponse.getDefaultInstance());
@@ -397,10 +397,10 @@ public final class Machine {
    * #MAX_EXPIRED_KEYS}.
    */
   private List<byte[]> firstKeys(WriteBatch batch, long leaseId) {
-    List<byte[]> known = keysOfLeases.get(leaseId);
+    List<byte[]> known = leaseKeyCache.get(leaseId);
     return known != null
         ? known
-        : LeaseRows.attachedKeys(batch, leaseId, LeaseRows.nothing(), MAX_EXPIRED_KEYS + 1);
+        : LeaseRows.attachedKeys(batch, leaseId, LeaseRows.emptyValue(), MAX_EXPIRED_KEYS + 1);
   }
 
   /**
@@ -409,7 +409,7 @@ public final class Machine {
    */
   private Outcome expire(WriteBatch batch, long term, ExpireLeases request, Effects effects) {
     if (request.getTerm() != term) {
-      return Outcome.refused(revision, EtcdError.LEADER_CHANGED);
+      return Outcome.rejected(revision, EtcdError.LEADER_CHANGED);
     }
     int deleted = 0;
     for (long leaseId : request.getIdsList()) {
@@ -434,24 +434,25 @@ public final class Machine {
   private Outcome checkpoint(
       WriteBatch batch, long term, CheckpointLeases request, Effects effects) {
     if (term != request.getTerm()) {
-      return Outcome.refused(revision, EtcdError.LEADER_CHANGED);
+      return Outcome.rejected(revision, EtcdError.LEADER_CHANGED);
     }
     leases.checkpoint(batch, request, effects);
     return Outcome.done(revision);
   }
 
-  private Outcome authenticate(WriteBatch batch, long index, AuthCommand command, Effects effects) {
-    Result result = auth.apply(batch, index, command);
-    if (command.hasIssueToken() && result.refusal() == null) {
+  private Outcome applyAuthCommand(
+      WriteBatch batch, long index, AuthCommand command, Effects effects) {
+    CommandResult result = auth.apply(batch, index, command);
+    if (command.hasIssueToken() && result.rejection() == null) {
       effects.tokenIssued(index, command.getIssueToken(), auth.table().revision());
     }
     return outcomeOf(result);
   }
 
-  private Outcome outcomeOf(Result result) {
-    return result.refusal() == null
+  private Outcome outcomeOf(CommandResult result) {
+    return result.rejection() == null
         ? done(result.response())
-        : Outcome.refused(revision, result.refusal());
+        : Outcome.rejected(revision, result.rejection());
   }
 
   private KeyWriter keyWriter(WriteBatch batch, Effects effects) {

@@ -120,19 +120,19 @@ final class MembershipStore {
     }
   }
 
-  Result add(WriteBatch batch, AddMember request) {
-    WireError refusal = null;
+  CommandResult add(WriteBatch batch, AddMember request) {
+    WireError rejection = null;
     if (members.wasRemoved(request.getId())) {
-      refusal = EtcdError.MEMBER_NOT_FOUND;
+      rejection = EtcdError.MEMBER_NOT_FOUND;
     } else if (members.get(request.getId()) != null) {
-      refusal = EtcdError.MEMBER_EXISTS;
+      rejection = EtcdError.MEMBER_EXISTS;
     } else if (members.usesPeerUrl(request.getPeerUrlsList(), request.getId())) {
-      refusal = EtcdError.PEER_URL_EXISTS;
+      rejection = EtcdError.PEER_URL_EXISTS;
     } else if (request.getLearner() && members.learners().size() >= request.getMaxLearners()) {
-      refusal = EtcdError.TOO_MANY_LEARNERS;
+      rejection = EtcdError.TOO_MANY_LEARNERS;
     }
-    if (refusal != null) {
-      return Result.refused(refusal);
+    if (rejection != null) {
+      return CommandResult.rejected(rejection);
     }
     Member member =
         Member.newBuilder()
@@ -141,48 +141,51 @@ final class MembershipStore {
             .setIsLearner(request.getLearner())
             .build();
     putMember(batch, member);
-    return Result.done(
+    return CommandResult.done(
         MemberAddResponse.newBuilder().setMember(member).addAllMembers(members.list()).build());
   }
 
-  Result remove(WriteBatch batch, RemoveMember request) {
+  CommandResult remove(WriteBatch batch, RemoveMember request) {
     Member known = members.get(request.getId());
     if (known == null) {
-      return Result.refused(EtcdError.MEMBER_NOT_FOUND);
+      return CommandResult.rejected(EtcdError.MEMBER_NOT_FOUND);
     }
     boolean lastVoter = !known.getIsLearner() && members.voters().size() == 1;
     if (lastVoter) {
       // Without strict reconfiguration checks, etcd would remove the last voter, after which
       // nothing could ever be written again.
-      return Result.refused(EtcdError.NOT_ENOUGH_STARTED);
+      return CommandResult.rejected(EtcdError.NOT_ENOUGH_STARTED);
     }
     deleteMember(batch, request.getId());
-    return Result.done(MemberRemoveResponse.newBuilder().addAllMembers(members.list()).build());
+    return CommandResult.done(
+        MemberRemoveResponse.newBuilder().addAllMembers(members.list()).build());
   }
 
-  Result update(WriteBatch batch, UpdateMember request) {
+  CommandResult update(WriteBatch batch, UpdateMember request) {
     Member known = members.get(request.getId());
     if (known == null) {
-      return Result.refused(EtcdError.MEMBER_NOT_FOUND);
+      return CommandResult.rejected(EtcdError.MEMBER_NOT_FOUND);
     }
     if (members.usesPeerUrl(request.getPeerUrlsList(), request.getId())) {
-      return Result.refused(EtcdError.PEER_URL_EXISTS);
+      return CommandResult.rejected(EtcdError.PEER_URL_EXISTS);
     }
     putMember(
         batch, known.toBuilder().clearPeerURLs().addAllPeerURLs(request.getPeerUrlsList()).build());
-    return Result.done(MemberUpdateResponse.newBuilder().addAllMembers(members.list()).build());
+    return CommandResult.done(
+        MemberUpdateResponse.newBuilder().addAllMembers(members.list()).build());
   }
 
-  Result promote(WriteBatch batch, PromoteMember request) {
+  CommandResult promote(WriteBatch batch, PromoteMember request) {
     Member known = members.get(request.getId());
     if (known == null) {
-      return Result.refused(EtcdError.MEMBER_NOT_FOUND);
+      return CommandResult.rejected(EtcdError.MEMBER_NOT_FOUND);
     }
     if (!known.getIsLearner()) {
-      return Result.refused(EtcdError.NOT_LEARNER);
+      return CommandResult.rejected(EtcdError.NOT_LEARNER);
     }
     putMember(batch, known.toBuilder().setIsLearner(false).build());
-    return Result.done(MemberPromoteResponse.newBuilder().addAllMembers(members.list()).build());
+    return CommandResult.done(
+        MemberPromoteResponse.newBuilder().addAllMembers(members.list()).build());
   }
 
   private void putMember(WriteBatch batch, Member member) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param revision the store revision for the response header
  * @param response the response without its header, or {@link Empty} for commands that only members
  *     send. Null if the command was rejected, or if parts of the response remain to be read
- * @param refusal why the command was rejected, or null if it was executed
+ * @param rejection why the command was rejected, or null if it was executed
  * @param deferred the parts of the response that remain to be read, together with the rest of it;
  *     null if the response is complete
  * @param pin keeps the revisions that {@code deferred} needs readable. The reader closes it. If the
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public record Outcome(
     long revision,
     @Nullable MessageLite response,
-    @Nullable WireError refusal,
+    @Nullable WireError rejection,
     @Nullable DeferredReads deferred,
     PinRegistry.@Nullable Pin pin,
     List<ByteString> newlyLeased) {
@@ -43,8 +43,8 @@ public record Outcome(
   }
 
   /** Returns the outcome of a rejected command, which changed nothing but the applied index. */
-  public static Outcome refused(long revision, WireError refusal) {
-    return new Outcome(revision, null, refusal, null, null, List.of());
+  public static Outcome rejected(long revision, WireError rejection) {
+    return new Outcome(revision, null, rejection, null, null, List.of());
   }
 
   /** Returns the outcome of a command that was executed, but whose response is incomplete. */
@@ -54,11 +54,11 @@ public record Outcome(
 
   /** Returns a copy with a pin on the revisions that remain to be read. */
   public Outcome pinned(PinRegistry.Pin held) {
-    return new Outcome(revision, response, refusal, deferred, held, newlyLeased);
+    return new Outcome(revision, response, rejection, deferred, held, newlyLeased);
   }
 
   /** Returns a copy with the given {@link #newlyLeased} keys. */
   Outcome withNewlyLeased(List<ByteString> keys) {
-    return keys.isEmpty() ? this : new Outcome(revision, response, refusal, deferred, pin, keys);
+    return keys.isEmpty() ? this : new Outcome(revision, response, rejection, deferred, pin, keys);
   }
 }

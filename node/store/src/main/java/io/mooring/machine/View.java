@@ -49,7 +49,7 @@ public record View(
         LeaseTable.EMPTY,
         AlarmTable.EMPTY,
         MemberTable.EMPTY,
-        AuthTable.OFF,
+        AuthTable.DISABLED,
         List.of());
   }
 

@@ -69,11 +69,11 @@ public final class ClusterAnnouncer {
    * Starts calling each of these peer URLs, skipping any that currently belongs to a member. Call
    * once, from any thread.
    *
-   * @param founderUrls the peer URLs in initial-cluster
+   * @param initialMemberUrls the peer URLs in initial-cluster
    * @param formerUrls the peer URLs of the members that were removed when this member was recovered
    */
-  public void start(Collection<String> founderUrls, Collection<String> formerUrls) {
-    Set<String> urls = new LinkedHashSet<>(founderUrls);
+  public void start(Collection<String> initialMemberUrls, Collection<String> formerUrls) {
+    Set<String> urls = new LinkedHashSet<>(initialMemberUrls);
     urls.addAll(formerUrls);
     self.getPeerUrlsList().forEach(urls::remove);
     loop.execute(() -> urls.forEach(this::announce));
@@ -95,7 +95,7 @@ public final class ClusterAnnouncer {
     }
     KnownCluster cluster = self.toBuilder().addAllPeerUrls(peerUrls(table.list())).build();
     call.describe(url, announcement(cluster, token), electionTimeoutNs)
-        .onComplete(answered -> announceLater(url));
+        .onComplete(responded -> announceLater(url));
   }
 
   private void announceLater(String url) {
@@ -108,7 +108,7 @@ public final class ClusterAnnouncer {
         ? DescribeCluster.getDefaultInstance()
         : DescribeCluster.newBuilder()
             .setKnown(cluster)
-            .setKnownDigest(Newcomer.knownDigest(cluster.getClusterId(), token))
+            .setKnownDigest(JoiningMember.announcementDigest(cluster.getClusterId(), token))
             .build();
   }
 

@@ -10,14 +10,14 @@ import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.base.LogThrottle;
 import io.mooring.eventloop.Loop;
-import io.mooring.membership.NewcomerDecision.Ask;
-import io.mooring.membership.NewcomerDecision.Findings;
-import io.mooring.membership.NewcomerDecision.Place;
-import io.mooring.membership.NewcomerDecision.Spent;
-import io.mooring.membership.NewcomerDecision.Step;
-import io.mooring.membership.NewcomerDecision.Wait;
+import io.mooring.membership.JoinDecision.Findings;
+import io.mooring.membership.JoinDecision.IdAlreadyUsed;
+import io.mooring.membership.JoinDecision.RequestJoin;
+import io.mooring.membership.JoinDecision.StartAsMember;
+import io.mooring.membership.JoinDecision.Step;
+import io.mooring.membership.JoinDecision.Wait;
 import io.mooring.net.tls.TlsFailures;
-import io.mooring.peer.NewcomerNetwork;
+import io.mooring.peer.JoiningMemberNetwork;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -36,15 +36,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds the cluster for a member with no data. It queries the other members in rounds, and carries
- * out the steps that {@link NewcomerDecision} returns. It queries the initial members, the members
- * that they list, and any members that have called it, because the leader need not be an initial
- * member. It also queries its own peer URLs.
+ * out the steps that {@link JoinDecision} returns. It queries the initial members, the members that
+ * they list, and any members that have called it, because the leader need not be an initial member.
+ * It also queries its own peer URLs.
  *
  * <p>Once it has seen a cluster, it remembers that across restarts, and reports it in every request
  * and response. A single contact with any one empty member therefore keeps all of them from
  * bootstrapping a second cluster. Confined to one loop, unless a method says otherwise.
  */
-public final class ClusterSearch implements NewcomerNetwork.Requests {
+public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHandler {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
 
@@ -72,9 +72,9 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
   }
 
   private final Loop loop;
-  private final Newcomer self;
+  private final JoiningMember self;
   private final Calls calls;
-  private final Consumer<KnownCluster> remember;
+  private final Consumer<KnownCluster> persistKnown;
   private final long electionTimeoutNs;
   private final Promise<Step> result;
 
@@ -94,22 +94,22 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
   /**
    * Creates a search. Nothing runs until {@link #start}.
    *
-   * @param known the value last passed to {@code remember}, in an earlier run
-   * @param remember persists what the member knows about a cluster; called on the loop, and must
-   *     not block
+   * @param known the value last passed to {@code persistKnown}, in an earlier run
+   * @param persistKnown persists what the member knows about a cluster; called on the loop, and
+   *     must not block
    */
   public ClusterSearch(
       Loop loop,
-      Newcomer self,
+      JoiningMember self,
       Calls calls,
       KnownCluster known,
-      Consumer<KnownCluster> remember,
+      Consumer<KnownCluster> persistKnown,
       long electionTimeoutNs) {
     this.loop = loop;
     this.self = self;
     this.calls = calls;
     this.known = known;
-    this.remember = remember;
+    this.persistKnown = persistKnown;
     this.startedNs = loop.nowNs(); // other members may query this one before start()
     this.learnedUrls.addAll(known.getPeerUrlsList());
     this.electionTimeoutNs = electionTimeoutNs;
@@ -119,13 +119,13 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
   /**
    * Starts the search. Call once, from any thread, after the member is listening on its peer URLs.
    *
-   * @return a {@link NewcomerDecision.Place} or {@link Spent}
+   * @return a {@link JoinDecision.StartAsMember} or {@link IdAlreadyUsed}
    */
   public Future<Step> start() {
     loop.execute(
         () -> {
           startedNs = loop.nowNs();
-          askAll();
+          queryAll();
         });
     return result.future();
   }
@@ -152,18 +152,20 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     // The digest filters out a cluster with a different token, one of whose former members had this
     // address.
     KnownCluster told = request.getKnown();
-    if (request.getKnownDigest().equals(Newcomer.knownDigest(told.getClusterId(), self.token()))) {
+    if (request
+        .getKnownDigest()
+        .equals(JoiningMember.announcementDigest(told.getClusterId(), self.token()))) {
       learn(told.getClusterId(), told.getPeerUrlsList());
     }
-    ClusterDescription.Builder answer = ClusterDescription.newBuilder();
-    answer.setClusterId(self.clusterId()).setKnown(known).setListening(!hasListened());
+    ClusterDescription.Builder response = ClusterDescription.newBuilder();
+    response.setClusterId(self.clusterId()).setKnown(known).setListening(!hasListened());
     // A member that knows of a cluster withholds its ID, so that no caller can bootstrap another.
-    boolean foundsWithCaller =
-        known.getClusterId() == 0 && request.getFoundingDigest().equals(self.foundingDigest());
-    if (foundsWithCaller || request.getNewcomerId() == self.member().getID()) {
-      answer.setNewcomer(self.member());
+    boolean bootstrapsWithCaller =
+        known.getClusterId() == 0 && request.getFoundingDigest().equals(self.bootstrapDigest());
+    if (bootstrapsWithCaller || request.getNewcomerId() == self.member().getID()) {
+      response.setNewcomer(self.member());
     }
-    return Future.succeededFuture(answer.build());
+    return Future.succeededFuture(response.build());
   }
 
   /** The request applies only to the next round that starts, and is never persisted. */
@@ -172,20 +174,20 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     if (result.future().isComplete()) {
       return Future.failedFuture("this member is starting");
     }
-    if (!certified && !request.getTokenDigest().equals(Newcomer.tokenDigest(self.token()))) {
+    if (!certified && !request.getTokenDigest().equals(JoiningMember.tokenDigest(self.token()))) {
       return Future.succeededFuture(
-          refusal(
+          rejection(
               "it has a different initial-cluster-token, and no peer certificate was presented"));
     }
-    if (!self.isFirstFounder()) {
+    if (!self.isFirstInitialMember()) {
       return Future.succeededFuture(
-          refusal(
+          rejection(
               "it is not the first of the initial members "
-                  + String.join(", ", self.founders().keySet())));
+                  + String.join(", ", self.initialMembers().keySet())));
     }
-    Promise<InitAnswer> answer = loop.promise();
-    inits.add(answer);
-    return answer.future();
+    Promise<InitAnswer> response = loop.promise();
+    inits.add(response);
+    return response.future();
   }
 
   /**
@@ -213,25 +215,25 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
         KnownCluster.newBuilder().setClusterId(firstId).addAllPeerUrls(learnedUrls).build();
     if (!now.equals(known)) {
       known = now;
-      remember.accept(now);
+      persistKnown.accept(now);
     }
   }
 
-  private void askAll() {
+  private void queryAll() {
     if (result.future().isComplete()) {
       return;
     }
     Set<String> urls = new LinkedHashSet<>(learnedUrls);
-    self.founders().values().forEach(urls::addAll);
+    self.initialMembers().values().forEach(urls::addAll);
     urls.addAll(self.member().getPeerURLsList());
     DescribeCluster request =
         ClusterAnnouncer.announcement(known, self.token()).toBuilder()
-            .setFoundingDigest(self.foundingDigest())
+            .setFoundingDigest(self.bootstrapDigest())
             .setNewcomerId(self.member().getID())
             .build();
     List<Promise<InitAnswer>> roundInits = List.copyOf(inits);
     inits.clear();
-    Map<String, ClusterDescription> answers = new TreeMap<>();
+    Map<String, ClusterDescription> responses = new TreeMap<>();
     Map<String, String> tlsFaults = new TreeMap<>();
     long timeoutNs = DESCRIBE_TIMEOUTS * electionTimeoutNs;
     Future.join(
@@ -240,45 +242,46 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
                     url ->
                         calls
                             .describe(url, request, timeoutNs)
-                            .map(it -> answers.put(url, it))
-                            .andThen(done -> noteFault(url, done, tlsFaults)))
+                            .map(it -> responses.put(url, it))
+                            .andThen(done -> recordTlsFault(url, done, tlsFaults)))
                 .toList())
-        .onComplete(all -> decide(answers, tlsFaults, roundInits));
+        .onComplete(all -> decide(responses, tlsFaults, roundInits));
   }
 
-  private static void noteFault(String url, AsyncResult<?> call, Map<String, String> tlsFaults) {
-    if (call.failed() && TlsFailures.isFault(call.cause())) {
+  private static void recordTlsFault(
+      String url, AsyncResult<?> call, Map<String, String> tlsFaults) {
+    if (call.failed() && TlsFailures.isTlsError(call.cause())) {
       tlsFaults.put(url, TlsFailures.reason(call.cause()));
     }
   }
 
   private void decide(
-      Map<String, ClusterDescription> answers,
+      Map<String, ClusterDescription> responses,
       Map<String, String> tlsFaults,
       List<Promise<InitAnswer>> roundInits) {
     if (result.future().isComplete()) {
       return;
     }
-    for (ClusterDescription answer : answers.values()) {
-      learn(answer.getKnown().getClusterId(), answer.getKnown().getPeerUrlsList());
-      learn(answer.getClusterId(), ClusterAnnouncer.peerUrls(answer.getMembersList()));
+    for (ClusterDescription response : responses.values()) {
+      learn(response.getKnown().getClusterId(), response.getKnown().getPeerUrlsList());
+      learn(response.getClusterId(), ClusterAnnouncer.peerUrls(response.getMembersList()));
     }
     Findings findings =
-        new Findings(answers, tlsFaults, known, hasListened(), !roundInits.isEmpty());
-    Step step = NewcomerDecision.decide(self, findings);
-    roundInits.forEach(init -> init.complete(initAnswer(step)));
+        new Findings(responses, tlsFaults, known, hasListened(), !roundInits.isEmpty());
+    Step step = JoinDecision.decide(self, findings);
+    roundInits.forEach(init -> init.complete(initResponse(step)));
     if (step instanceof Wait wait) {
-      askLater(wait.reason());
-    } else if (step instanceof Ask ask) {
+      retryLater(wait.reason());
+    } else if (step instanceof RequestJoin ask) {
       JoinRequest request =
           JoinRequest.newBuilder()
               .setClusterId(ask.clusterId())
               .setMember(self.member())
-              .setTokenDigest(Newcomer.tokenDigest(self.token()))
+              .setTokenDigest(JoiningMember.tokenDigest(self.token()))
               .build();
       calls
           .join(ask.leaderUrl(), request, JOIN_TIMEOUTS * electionTimeoutNs)
-          .onComplete(answer -> onAnswer(ask, answer));
+          .onComplete(response -> onResponse(ask, response));
     } else {
       result.complete(step);
     }
@@ -288,34 +291,34 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     return loop.nowNs() - startedNs >= LISTEN_TIMEOUTS * electionTimeoutNs;
   }
 
-  private InitAnswer initAnswer(Step step) {
+  private InitAnswer initResponse(Step step) {
     if (known.getClusterId() != 0) {
-      return refusal(
+      return rejection(
           String.format(Locale.ROOT, "it already knows of cluster %x", known.getClusterId()));
     }
-    return step instanceof Place place
+    return step instanceof StartAsMember place
         ? InitAnswer.newBuilder().setClusterId(place.clusterId()).build()
         : InitAnswer.newBuilder().setObstacle(((Wait) step).reason()).build();
   }
 
-  private static InitAnswer refusal(String reason) {
+  private static InitAnswer rejection(String reason) {
     return InitAnswer.newBuilder().setRefusal(reason).build();
   }
 
-  private void onAnswer(Ask ask, AsyncResult<JoinAnswer> answer) {
+  private void onResponse(RequestJoin ask, AsyncResult<JoinAnswer> response) {
     String waiting = "waiting for the leader at " + ask.leaderUrl() + ": ";
-    if (answer.failed()) {
-      askLater(waiting + answer.cause().getMessage());
-    } else if (answer.result().getRemoved()) {
-      result.tryComplete(new Spent());
-    } else if (answer.result().getObstacle().isEmpty()) {
-      askLater("the leader has added this member as a learner");
+    if (response.failed()) {
+      retryLater(waiting + response.cause().getMessage());
+    } else if (response.result().getRemoved()) {
+      result.tryComplete(new IdAlreadyUsed());
+    } else if (response.result().getObstacle().isEmpty()) {
+      retryLater("the leader has added this member as a learner");
     } else {
-      askLater(waiting + answer.result().getObstacle());
+      retryLater(waiting + response.result().getObstacle());
     }
   }
 
-  private void askLater(String reason) {
+  private void retryLater(String reason) {
     if (!reason.equals(waitingFor)) {
       repeatedReason.reset();
     }
@@ -323,6 +326,6 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
       LOG.info("this member has no data yet: {}", reason);
     }
     waitingFor = reason;
-    loop.timer(electionTimeoutNs / ROUNDS_PER_TIMEOUT, this::askAll);
+    loop.timer(electionTimeoutNs / ROUNDS_PER_TIMEOUT, this::queryAll);
   }
 }

@@ -59,15 +59,15 @@ public final class CopyDecision {
    * cluster's only member, since no other member relies on its votes and acknowledgements.
    *
    * @param previous the location at the directory's previous startup
-   * @param refusedAsCopy whether another member rejected it in favor of the original during that
+   * @param rejectedAsCopy whether another member rejected it in favor of the original during that
    *     run
    * @param movedFrom the {@code moved-from} setting, or empty if it is not set
    */
   public static boolean isCopy(
-      Location previous, boolean refusedAsCopy, Location now, String movedFrom) {
+      Location previous, boolean rejectedAsCopy, Location now, String movedFrom) {
     if (!movedFrom.isEmpty() && movedFrom.equals(previous.name)) {
       return false;
     }
-    return refusedAsCopy || (!now.name.equals(previous.name) && !now.sharesAddressWith(previous));
+    return rejectedAsCopy || (!now.name.equals(previous.name) && !now.sharesAddressWith(previous));
   }
 }

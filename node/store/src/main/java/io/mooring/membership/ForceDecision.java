@@ -32,7 +32,7 @@ public final class ForceDecision {
   }
 
   /** Returns whether this startup turns the member into a single-member cluster. */
-  public static boolean acts(boolean flagSet, PreviousStart previous) {
+  public static boolean takesEffect(boolean flagSet, PreviousStart previous) {
     return flagSet && previous == PreviousStart.WITHOUT_FLAG;
   }
 }

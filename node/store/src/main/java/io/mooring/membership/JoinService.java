@@ -10,10 +10,10 @@ import io.mooring.machine.View;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.membership.LeaderDecision.Change;
 import io.mooring.membership.LeaderDecision.Facts;
+import io.mooring.membership.LeaderDecision.LeaderSettings;
 import io.mooring.membership.LeaderDecision.Probe;
-import io.mooring.membership.LeaderDecision.Refuse;
+import io.mooring.membership.LeaderDecision.Reject;
 import io.mooring.membership.LeaderDecision.Removed;
-import io.mooring.membership.LeaderDecision.Rules;
 import io.mooring.membership.LeaderDecision.Step;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;
@@ -53,15 +53,15 @@ public final class JoinService {
     /**
      * Resolves the URL again, and calls it on a new connection.
      *
-     * @param newcomerId the member that is expected there
+     * @param joiningMemberId the member that is expected there
      * @return a future that completes on the loop, and fails after the timeout
      */
-    Future<ClusterDescription> describe(String url, long newcomerId, long timeoutNs);
+    Future<ClusterDescription> describe(String url, long joiningMemberId, long timeoutNs);
   }
 
   private final Loop loop;
   private final long memberId;
-  private final Rules rules;
+  private final LeaderSettings rules;
   private final Consensus consensus;
   private final MemberLinks links;
   private final LongPredicate receivesSnapshot;
@@ -69,7 +69,7 @@ public final class JoinService {
   private final long probeTimeoutNs;
   private final long stallNs;
 
-  private Map<Long, Progress> learners = Map.of();
+  private Map<Long, LearnerProgress> learners = Map.of();
   private boolean busy;
   private BiConsumer<Command, Future<Outcome>> observer = (command, outcome) -> {};
 
@@ -77,7 +77,7 @@ public final class JoinService {
    * A learner's match index as seen by the leader of {@code term}, and since when it has been
    * unchanged.
    */
-  private record Progress(long term, long matchIndex, long sinceNs) {}
+  private record LearnerProgress(long term, long matchIndex, long sinceNs) {}
 
   /**
    * Creates a member's join service.
@@ -88,7 +88,7 @@ public final class JoinService {
   public JoinService(
       Loop loop,
       long memberId,
-      Rules rules,
+      LeaderSettings rules,
       Consensus consensus,
       MemberLinks links,
       LongPredicate receivesSnapshot,
@@ -119,30 +119,32 @@ public final class JoinService {
         .compose(
             step ->
                 step instanceof Probe probe
-                    ? joinAfter(probe, request, certified, deadlineNs)
+                    ? probeAndJoin(probe, request, certified, deadlineNs)
                     : Future.succeededFuture(step))
-        .map(JoinService::answer);
+        .map(JoinService::respond);
   }
 
   /** Serves {@link LeaderDecision#promote}. The future never fails. */
   public Future<JoinAnswer> promote(long learnerId, long deadlineNs) {
     return serve(facts -> LeaderDecision.promote(rules, facts, learnerId), deadlineNs)
-        .map(JoinService::answer);
+        .map(JoinService::respond);
   }
 
   /**
    * Probes the joining member, and then decides again. Other requests are served during the probe,
    * so that a member with an unreachable URL cannot block them.
    */
-  private Future<Step> joinAfter(
+  private Future<Step> probeAndJoin(
       Probe probe, JoinRequest request, boolean certified, long deadlineNs) {
-    long newcomerId = request.getMember().getID();
+    long joiningMemberId = request.getMember().getID();
     Map<String, ClusterDescription> probed = new TreeMap<>();
     List<Future<ClusterDescription>> calls =
         probe.peerUrls().stream()
             .map(
                 url ->
-                    prober.describe(url, newcomerId, probeTimeoutNs).map(it -> probed.put(url, it)))
+                    prober
+                        .describe(url, joiningMemberId, probeTimeoutNs)
+                        .map(it -> probed.put(url, it)))
             .toList();
     return Future.join(calls)
         .transform(
@@ -158,12 +160,12 @@ public final class JoinService {
    */
   private Future<Step> serve(Function<Facts, Step> decision, long deadlineNs) {
     if (busy) {
-      return obstacle("the leader is handling another join request");
+      return rejection("the leader is handling another join request");
     }
     busy = true;
     return step(decision, deadlineNs)
-        .recover(cause -> obstacle(String.valueOf(cause.getMessage())))
-        .andThen(answered -> busy = false);
+        .recover(cause -> rejection(String.valueOf(cause.getMessage())))
+        .andThen(responded -> busy = false);
   }
 
   /**
@@ -176,24 +178,25 @@ public final class JoinService {
         .compose(
             view -> {
               if (consensus.status().leaderId() != memberId) {
-                return obstacle("the leader has changed");
+                return rejection("the leader has changed");
               }
               Step step = decision.apply(facts(view));
               return step instanceof Change change
-                  ? carryOut(change, decision, deadlineNs)
+                  ? proposeChange(change, decision, deadlineNs)
                   : Future.succeededFuture(step);
             });
   }
 
-  private Future<Step> carryOut(Change change, Function<Facts, Step> decision, long deadlineNs) {
+  private Future<Step> proposeChange(
+      Change change, Function<Facts, Step> decision, long deadlineNs) {
     LOG.info("{}", change.description());
     Future<Outcome> proposed = consensus.propose(loop, change.command(), deadlineNs);
     observer.accept(change.command(), proposed);
     return proposed.compose(
         outcome ->
-            outcome.refusal() == null
+            outcome.rejection() == null
                 ? step(decision, deadlineNs)
-                : obstacle(outcome.refusal().text()));
+                : rejection(outcome.rejection().text()));
   }
 
   private Facts facts(View view) {
@@ -202,26 +205,27 @@ public final class JoinService {
     members.list().stream()
         .filter(member -> links.connectedNs(member.getID()) >= 0)
         .forEach(member -> connected.add(member.getID()));
-    return new Facts(members, view.auth().enabled(), connected, stalled(members, connected));
+    return new Facts(
+        members, view.auth().enabled(), connected, stalledLearners(members, connected));
   }
 
   /**
    * Returns the stalled learners. No timer is needed: a waiting member retries often, so the
    * learner that blocks it is sampled often enough.
    */
-  private Set<Long> stalled(MemberTable members, Set<Long> connected) {
+  private Set<Long> stalledLearners(MemberTable members, Set<Long> connected) {
     long term = consensus.status().term();
     long nowNs = loop.nowNs();
-    Map<Long, Progress> now = new HashMap<>();
+    Map<Long, LearnerProgress> now = new HashMap<>();
     Set<Long> stalled = new HashSet<>();
     for (long learner : members.learners()) {
-      Progress progress = learners.get(learner);
+      LearnerProgress progress = learners.get(learner);
       long matchIndex = links.matchIndex(learner);
       if (progress == null
           || progress.term != term
           || progress.matchIndex != matchIndex
           || (connected.contains(learner) && receivesSnapshot.test(learner))) {
-        progress = new Progress(term, matchIndex, nowNs);
+        progress = new LearnerProgress(term, matchIndex, nowNs);
       }
       now.put(learner, progress);
       if (nowNs - progress.sinceNs >= stallNs) {
@@ -232,13 +236,13 @@ public final class JoinService {
     return stalled;
   }
 
-  private static Future<Step> obstacle(String reason) {
-    return Future.succeededFuture(new Refuse(reason));
+  private static Future<Step> rejection(String reason) {
+    return Future.succeededFuture(new Reject(reason));
   }
 
-  private static JoinAnswer answer(Step last) {
-    return last instanceof Refuse refuse
-        ? JoinAnswer.newBuilder().setObstacle(refuse.reason()).build()
+  private static JoinAnswer respond(Step last) {
+    return last instanceof Reject reject
+        ? JoinAnswer.newBuilder().setObstacle(reject.reason()).build()
         : JoinAnswer.newBuilder().setRemoved(last instanceof Removed).build();
   }
 }

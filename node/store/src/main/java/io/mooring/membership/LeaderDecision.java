@@ -58,26 +58,27 @@ public final class LeaderDecision {
   /**
    * Reject the request, which the joining member may retry later. The reason is for the operator.
    */
-  public record Refuse(String reason) implements Step {}
+  public record Reject(String reason) implements Step {}
 
   /**
    * The leader's settings.
    *
    * @param auto whether it runs with initial-cluster-state auto or join
-   * @param tokenDigest see {@link Newcomer#tokenDigest}
+   * @param tokenDigest see {@link JoiningMember#tokenDigest}
    */
-  public record Rules(long clusterId, boolean auto, ByteString tokenDigest, int maxLearners) {}
+  public record LeaderSettings(
+      long clusterId, boolean auto, ByteString tokenDigest, int maxLearners) {}
 
   /**
    * What the leader knows.
    *
    * @param members the member table, including every change committed before the request
-   * @param hasUsers whether authentication is enabled
+   * @param authEnabled whether authentication is enabled
    * @param connected the leader and the members that it is connected to
    * @param stalled learners that have made no progress for a long time
    */
   public record Facts(
-      MemberTable members, boolean hasUsers, Set<Long> connected, Set<Long> stalled) {}
+      MemberTable members, boolean authEnabled, Set<Long> connected, Set<Long> stalled) {}
 
   /**
    * Returns the next step for a member that asks to join.
@@ -87,38 +88,40 @@ public final class LeaderDecision {
    *     there has been no probe yet
    */
   public static Step join(
-      Rules rules,
+      LeaderSettings rules,
       Facts facts,
       JoinRequest request,
       boolean certified,
       @Nullable Map<String, ClusterDescription> probed) {
-    String distrust = distrust(rules, facts, request, certified);
-    if (distrust != null) {
-      return new Refuse(distrust);
+    String unauthorized = checkAuthorized(rules, facts, request, certified);
+    if (unauthorized != null) {
+      return new Reject(unauthorized);
     }
-    Member newcomer = request.getMember();
-    if (facts.members.wasRemoved(newcomer.getID())) {
+    Member joiningMember = request.getMember();
+    if (facts.members.wasRemoved(joiningMember.getID())) {
       return new Removed();
     }
-    if (facts.members.get(newcomer.getID()) != null) {
+    if (facts.members.get(joiningMember.getID()) != null) {
       return new Done();
     }
     List<Member> predecessors =
-        facts.members.list().stream().filter(member -> sharePeerUrl(member, newcomer)).toList();
-    String conflict = conflict(facts, newcomer, predecessors);
+        facts.members.list().stream()
+            .filter(member -> sharePeerUrl(member, joiningMember))
+            .toList();
+    String conflict = checkConflicts(facts, joiningMember, predecessors);
     if (conflict != null) {
-      return new Refuse(conflict);
+      return new Reject(conflict);
     }
     // Probe after any removal too, so that a stray copy cannot take over the address between the
     // removal and the addition. The joining member then needs a Raft snapshot, so the leader must
     // be able to reach it anyway.
     if (!predecessors.isEmpty() || facts.members.hasRemoved()) {
-      List<String> urls = contestedUrls(newcomer, predecessors);
+      List<String> urls = contestedUrls(joiningMember, predecessors);
       if (probed == null) {
         return new Probe(urls);
       }
-      if (!answersAt(urls, newcomer, probed)) {
-        return new Refuse(
+      if (!respondsAt(urls, joiningMember, probed)) {
+        return new Reject(
             ("the leader cannot reach this member at %s; check DNS and the firewall, or stop this"
                     + " member if it is a duplicate. If it is older than Mooring %s, upgrade it"
                     + " first")
@@ -127,28 +130,28 @@ public final class LeaderDecision {
     }
     for (Member member : facts.members.list()) {
       if (member.getIsLearner() && MemberIds.isAutomatic(member.getID())) {
-        return afterEarlierNewcomer(facts, member, predecessors);
+        return handleEarlierLearner(facts, member, predecessors);
       }
     }
     int learnerCount = facts.members.learners().size();
     if (learnerCount >= rules.maxLearners) {
-      return new Refuse("the cluster has reached its max-learners limit");
+      return new Reject("the cluster has reached its max-learners limit");
     }
     if (!predecessors.isEmpty()) {
       return remove(predecessors.get(0), "a new member with no data is using its peer URL");
     }
-    Member absent = absentVoter(facts);
+    Member absent = disconnectedVoter(facts);
     if (absent != null && facts.members.voters().size() % 2 == 1) {
-      return new Refuse(
+      return new Reject(
           ("adding a voting member would increase the quorum while %s is disconnected; start or"
                   + " remove that member")
               .formatted(describe(absent)));
     }
-    return add(newcomer, learnerCount + 1);
+    return add(joiningMember, learnerCount + 1);
   }
 
   /** Returns the next step for a joining member that has caught up and asks to become a voter. */
-  public static Step promote(Rules rules, Facts facts, long memberId) {
+  public static Step promote(LeaderSettings rules, Facts facts, long memberId) {
     Member member = facts.members.get(memberId);
     if (member == null) {
       return new Removed();
@@ -157,13 +160,13 @@ public final class LeaderDecision {
       return new Done();
     }
     if (!rules.auto) {
-      return new Refuse(NOT_AUTO);
+      return new Reject(NOT_AUTO);
     }
     if (!MemberIds.isAutomatic(memberId)) {
-      return new Refuse("a manually added learner must be promoted manually");
+      return new Reject("a manually added learner must be promoted manually");
     }
     if (!facts.connected.contains(memberId)) {
-      return new Refuse("the leader is not connected to this member");
+      return new Reject("the leader is not connected to this member");
     }
     return change(
         Command.newBuilder().setPromoteMember(PromoteMember.newBuilder().setId(memberId)),
@@ -171,8 +174,8 @@ public final class LeaderDecision {
   }
 
   /** Returns why the caller is not authorized to receive the cluster's data, or null if it is. */
-  private static @Nullable String distrust(
-      Rules rules, Facts facts, JoinRequest request, boolean certified) {
+  private static @Nullable String checkAuthorized(
+      LeaderSettings rules, Facts facts, JoinRequest request, boolean certified) {
     if (request.getClusterId() != rules.clusterId) {
       return "the leader belongs to a different cluster";
     }
@@ -182,7 +185,7 @@ public final class LeaderDecision {
     if (!request.getTokenDigest().equals(rules.tokenDigest)) {
       return "the leader has a different initial-cluster-token";
     }
-    if (facts.hasUsers && !certified) {
+    if (facts.authEnabled && !certified) {
       return "authentication is enabled, so a joining member needs peer-client-cert-auth and a peer"
           + " certificate for its host; alternatively, add it manually with member add"
           + " --learner";
@@ -191,9 +194,9 @@ public final class LeaderDecision {
   }
 
   /** Returns how the joining member conflicts with the existing members, or null if it does not. */
-  private static @Nullable String conflict(
-      Facts facts, Member newcomer, List<Member> predecessors) {
-    if (!MemberIds.isAutomatic(newcomer.getID())) {
+  private static @Nullable String checkConflicts(
+      Facts facts, Member joiningMember, List<Member> predecessors) {
+    if (!MemberIds.isAutomatic(joiningMember.getID())) {
       return "the cluster does not recognize this member's ID; empty its data directory";
     }
     if (predecessors.size() > 1) {
@@ -201,7 +204,7 @@ public final class LeaderDecision {
     }
     for (Member member : facts.members.list()) {
       if (!predecessors.contains(member)) {
-        if (!member.getName().isEmpty() && member.getName().equals(newcomer.getName())) {
+        if (!member.getName().isEmpty() && member.getName().equals(joiningMember.getName())) {
           return describe(member) + " has the same name but different peer URLs; remove it first";
         }
       } else if (facts.connected.contains(member.getID())) {
@@ -217,8 +220,8 @@ public final class LeaderDecision {
    * Returns the peer URLs that the joining member takes over, or all its URLs if it has no
    * predecessor.
    */
-  private static List<String> contestedUrls(Member newcomer, List<Member> predecessors) {
-    return newcomer.getPeerURLsList().stream()
+  private static List<String> contestedUrls(Member joiningMember, List<Member> predecessors) {
+    return joiningMember.getPeerURLsList().stream()
         .filter(url -> predecessors.stream().allMatch(old -> old.getPeerURLsList().contains(url)))
         .toList();
   }
@@ -227,29 +230,29 @@ public final class LeaderDecision {
    * Whether the joining member responds at one of the URLs, and no other process responds at any of
    * them.
    */
-  private static boolean answersAt(
-      List<String> urls, Member newcomer, Map<String, ClusterDescription> probed) {
+  private static boolean respondsAt(
+      List<String> urls, Member joiningMember, Map<String, ClusterDescription> probed) {
     List<Long> ids =
         urls.stream()
             .map(probed::get)
             .filter(Objects::nonNull)
-            .map(answer -> answer.getNewcomer().getID())
+            .map(response -> response.getNewcomer().getID())
             .distinct()
             .toList();
-    return ids.equals(List.of(newcomer.getID()));
+    return ids.equals(List.of(joiningMember.getID()));
   }
 
-  private static Step afterEarlierNewcomer(Facts facts, Member earlier, List<Member> predecessors) {
+  private static Step handleEarlierLearner(Facts facts, Member earlier, List<Member> predecessors) {
     if (predecessors.contains(earlier)) {
       return remove(earlier, "a new member with no data is using its peer URL");
     }
     return facts.stalled.contains(earlier.getID())
         ? remove(
             earlier, "the learner is making no progress, and another member is waiting to join")
-        : new Refuse(describe(earlier) + " must finish joining first");
+        : new Reject(describe(earlier) + " must finish joining first");
   }
 
-  private static @Nullable Member absentVoter(Facts facts) {
+  private static @Nullable Member disconnectedVoter(Facts facts) {
     return facts.members.list().stream()
         .filter(member -> !member.getIsLearner() && !facts.connected.contains(member.getID()))
         .findFirst()
@@ -261,15 +264,16 @@ public final class LeaderDecision {
   }
 
   /** The learner limit makes the command fail if another learner is added first. */
-  private static Change add(Member newcomer, int maxLearners) {
+  private static Change add(Member joiningMember, int maxLearners) {
     AddMember.Builder add =
         AddMember.newBuilder()
-            .setId(newcomer.getID())
-            .addAllPeerUrls(newcomer.getPeerURLsList())
+            .setId(joiningMember.getID())
+            .addAllPeerUrls(joiningMember.getPeerURLsList())
             .setLearner(true)
             .setMaxLearners(maxLearners);
     return change(
-        Command.newBuilder().setAddMember(add), "adding " + describe(newcomer) + " as a learner");
+        Command.newBuilder().setAddMember(add),
+        "adding " + describe(joiningMember) + " as a learner");
   }
 
   private static Change remove(Member member, String reason) {

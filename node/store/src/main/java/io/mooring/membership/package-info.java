@@ -1,13 +1,13 @@
 /**
  * Lets members with no data bootstrap or join a cluster, with {@code initial-cluster-state auto} or
- * {@code join}. Start with {@link NewcomerDecision} and {@link LeaderDecision}.
+ * {@code join}. Start with {@link JoinDecision} and {@link LeaderDecision}.
  *
  * <pre>
- *   joining member                                    leader
- *   ClusterSearch, using NewcomerDecision -- join --> JoinService, using LeaderDecision
+ *   joining member                                      leader
+ *   ClusterSearch, using JoinDecision   -- join -->     JoinService, using LeaderDecision
  *   responds at its peer URL            <-- probe --    verifies it, if it replaces a member
  *   runs as a learner                                   removes its predecessor, adds it
- *   Promotion, once it keeps up       -- promote -->    makes it a voter
+ *   LearnerPromotion, once it keeps up  -- promote -->  makes it a voter
  *
  *   ClusterSearch            <-- "the cluster exists" --  ClusterAnnouncer, on every member
  *   ClusterSearch            <-- "bootstrap now" -------  mooring init

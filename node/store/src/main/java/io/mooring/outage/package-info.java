@@ -1,13 +1,13 @@
 /**
  * The outage policy: decides when a lease or a probed instance outlives its deadline, because the
  * fault may lie with the network or the cluster rather than the instance (G2). Start with {@link
- * HoldPolicy}.
+ * DeferralPolicy}.
  *
  * <pre>
  *   PauseDetector   how long a loop was unable to run
- *   Outages         when clients got no responses: an unresponsive member, no leader, a pause
- *   Loss            whether too much of a group has become unresponsive at the same time
- *   HoldPolicy      decides based on these facts; stateless
+ *   OutageHistory   when clients got no responses: an unresponsive member, no leader, a pause
+ *   FailureRatio    whether too much of a group has become unresponsive at the same time
+ *   DeferralPolicy  decides based on these facts; stateless
  * </pre>
  *
  * <p>Nothing here changes the store. The {@code lease} and {@code health} packages track the

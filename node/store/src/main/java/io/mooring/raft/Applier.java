@@ -8,5 +8,5 @@ public interface Applier {
    * queue, because it hands out at most {@code maxApplyingBytes} that have not been reported as
    * applied.
    */
-  void apply(Committed batch);
+  void apply(CommittedBatch batch);
 }

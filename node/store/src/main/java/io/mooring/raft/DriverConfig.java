@@ -66,7 +66,8 @@ public record DriverConfig(
       long electionTimeoutNs) {
     long waitingBytes =
         Math.max(
-            resources.smaller(Limits.WAITING_WRITE_BYTES, Limits.WAITING_WRITE_BYTES_HEAP_PART),
+            resources.capToHeapFraction(
+                Limits.WAITING_WRITE_BYTES, Limits.WAITING_WRITE_BYTES_HEAP_PART),
             2L * maxEntryBytes);
     return new DriverConfig(
         core,

@@ -2,7 +2,7 @@ package io.mooring.raft;
 
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.log.SegmentLog;
 import io.mooring.machine.View;
 import io.mooring.raft.core.Append;
@@ -36,9 +36,9 @@ public final class InitialEntries {
    * with the same term, and marks it as committed. Does nothing if an interrupted first startup has
    * already written it.
    */
-  public static void first(SegmentLog log, Command found) {
+  public static void bootstrap(SegmentLog log, Command command) {
     if (log.last().index() == 0) {
-      append(log, new HardState(FIRST_TERM, 0), found);
+      append(log, new HardState(FIRST_TERM, 0), command);
     }
   }
 
@@ -48,15 +48,15 @@ public final class InitialEntries {
    * before this member learned of their commit.
    *
    * @param memberId this member, which votes for itself
-   * @throws StartException if the log is empty, because the cluster would serve an empty store
+   * @throws StartupException if the log is empty, because the cluster would serve an empty store
    */
-  public static void force(SegmentLog log, long memberId, Command found) {
+  public static void forceNewCluster(SegmentLog log, long memberId, Command command) {
     if (log.last().index() == 0) {
-      throw new StartException(
+      throw new StartupException(
           "force-new-cluster: this member joined a cluster but never received its data; use another"
               + " member's data directory or a backup");
     }
-    append(log, new HardState(log.hardState().term() + 1, memberId), found);
+    append(log, new HardState(log.hardState().term() + 1, memberId), command);
   }
 
   /**
@@ -72,10 +72,10 @@ public final class InitialEntries {
     return previousIndex == 0 && view.hasRemovedMembers();
   }
 
-  private static void append(SegmentLog log, HardState hardState, Command found) {
-    Check.that(found.hasFoundCluster(), "only a founding entry bypasses consensus (R21)");
+  private static void append(SegmentLog log, HardState hardState, Command command) {
+    Check.that(command.hasFoundCluster(), "only a founding entry bypasses consensus (R21)");
     long index = log.last().index() + 1;
-    byte[] data = CommandEntry.encode(0, 0, found);
+    byte[] data = CommandEntry.encode(0, 0, command);
     Entry entry = new Entry(index, hardState.term(), Entry.Kind.COMMAND, data);
     log.append(
         new Append(hardState, List.of(entry), index, new Persisted(hardState, EntryId.of(entry))));

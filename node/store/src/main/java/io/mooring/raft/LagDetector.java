@@ -40,7 +40,7 @@ final class LagDetector {
   private final long maxTickNs;
 
   /** The state includes everything that the leader had applied by this time. */
-  private long currentAtNs;
+  private long upToDateAtNs;
 
   private long probedAtNs;
   private long tickedAtNs;
@@ -54,7 +54,7 @@ final class LagDetector {
     // A follower may wait up to two election timeouts before it replaces a hung leader.
     this.staleNs = Math.max(MIN_STALE_NS, 2 * config.tickNs() * config.core().electionTicks());
     this.maxTickNs = config.tickNs() + MAX_TICK_DELAY_NS;
-    this.currentAtNs = nowNs;
+    this.upToDateAtNs = nowNs;
     this.probedAtNs = nowNs;
     this.tickedAtNs = nowNs;
   }
@@ -76,14 +76,14 @@ final class LagDetector {
   /** Records this member's applied index. */
   void applied(long index) {
     while (!samples.isEmpty() && samples.element().leaderAppliedIndex <= index) {
-      currentAt(samples.remove().requestedNs);
+      markUpToDate(samples.remove().requestedNs);
     }
   }
 
   /** Records that the state includes everything that the leader had applied by {@code timeNs}. */
-  void currentAt(long timeNs) {
-    if (timeNs - currentAtNs > 0) {
-      currentAtNs = timeNs;
+  void markUpToDate(long timeNs) {
+    if (timeNs - upToDateAtNs > 0) {
+      upToDateAtNs = timeNs;
       if (catchingUpNs > 0 && tickedAtNs - timeNs < staleNs) {
         reset();
       }
@@ -92,7 +92,7 @@ final class LagDetector {
 
   /** Updates {@link #lagNs} from the state's current age. */
   void tick(long nowNs, long leaderlessNs) {
-    long ageNs = nowNs - currentAtNs;
+    long ageNs = nowNs - upToDateAtNs;
     if (leaderlessNs >= MIN_STALE_NS) {
       reset(); // readers already see "no leader", and catching up with the next one takes time
     } else if (ageNs >= staleNs) {
@@ -106,7 +106,7 @@ final class LagDetector {
    * Returns whether to send a ReadIndex request now, because no recent read has measured the age.
    */
   boolean takeProbe(long nowNs) {
-    if (nowNs - currentAtNs < PROBE_INTERVAL_NS || nowNs - probedAtNs < PROBE_INTERVAL_NS) {
+    if (nowNs - upToDateAtNs < PROBE_INTERVAL_NS || nowNs - probedAtNs < PROBE_INTERVAL_NS) {
       return false;
     }
     probedAtNs = nowNs;

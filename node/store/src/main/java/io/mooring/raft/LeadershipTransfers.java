@@ -5,7 +5,7 @@ import io.mooring.api.error.WireError;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.raft.core.Raft;
-import io.mooring.raft.core.Refusal;
+import io.mooring.raft.core.Rejection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -42,25 +42,25 @@ final class LeadershipTransfers {
     } else if (waiting.size() == MAX_WAITING) {
       replies.fail(reply, EtcdError.TOO_MANY_REQUESTS.exception());
     } else {
-      Refusal refusal = core.transferLeadership(memberId);
-      if (refusal == null) {
+      Rejection rejection = core.transferLeadership(memberId);
+      if (rejection == null) {
         waiting.add(new Waiting(memberId, deadlineNs, reply));
       } else {
         WireError error =
-            refusal == Refusal.NOT_VOTER ? EtcdError.BAD_TRANSFEREE : EtcdError.NOT_LEADER;
+            rejection == Rejection.NOT_VOTER ? EtcdError.BAD_TRANSFEREE : EtcdError.NOT_LEADER;
         replies.fail(reply, error.exception());
       }
     }
   }
 
   /** Completes the requests whose target is the new leader. */
-  void leaderIs(long leaderId) {
-    end(each -> each.memberId == leaderId, null);
+  void onLeader(long leaderId) {
+    completeIf(each -> each.memberId == leaderId, null);
   }
 
   /** Fails the requests whose deadline has passed. */
   void expire(long nowNs) {
-    end(each -> nowNs - each.deadlineNs >= 0, EtcdError.TRANSFER_TIMEOUT);
+    completeIf(each -> nowNs - each.deadlineNs >= 0, EtcdError.TRANSFER_TIMEOUT);
   }
 
   boolean isEmpty() {
@@ -69,10 +69,10 @@ final class LeadershipTransfers {
 
   /** Fails all requests because the member is stopping. */
   void stop() {
-    end(each -> true, EtcdError.STOPPED);
+    completeIf(each -> true, EtcdError.STOPPED);
   }
 
-  private void end(Predicate<Waiting> which, @Nullable WireError error) {
+  private void completeIf(Predicate<Waiting> which, @Nullable WireError error) {
     waiting.removeIf(
         each -> {
           if (!which.test(each)) {

@@ -20,7 +20,7 @@ import java.util.List;
  */
 public record LogPreview(long revision, MemberTable members) {
 
-  private static final long PIECE_BYTES = 8L << 20;
+  private static final long CHUNK_BYTES = 8L << 20;
 
   /**
    * Computes the state after the entry at {@code lastIndex}. Blocks.
@@ -33,7 +33,7 @@ public record LogPreview(long revision, MemberTable members) {
     Machine machine = Machine.restore(engine).preview(overlay);
     try (LogReader reader = log.reader(machine.appliedIndex() + 1)) {
       while (machine.appliedIndex() < lastIndex) {
-        List<Entry> piece = reader.next(PIECE_BYTES);
+        List<Entry> piece = reader.next(CHUNK_BYTES);
         if (piece.isEmpty()) {
           break;
         }
@@ -52,7 +52,7 @@ public record LogPreview(long revision, MemberTable members) {
   }
 
   /** Returns whether the given member is the cluster's only member. */
-  public boolean isAlone(long memberId) {
+  public boolean isOnlyMember(long memberId) {
     return members.voters().equals(List.of(memberId)) && members.learners().isEmpty();
   }
 
@@ -67,7 +67,7 @@ public record LogPreview(long revision, MemberTable members) {
           entry.term(),
           CommandCodec.decode(data),
           Effects.NONE,
-          InlineReadBudget.unwanted());
+          InlineReadBudget.noCaller());
     }
   }
 }

@@ -85,7 +85,7 @@ final class MembershipSync {
   }
 
   /** Reports the queued changes up to {@code appliedIndex} to the core. */
-  void follow(Raft core, long appliedIndex) {
+  void applyChangesUpTo(Raft core, long appliedIndex) {
     for (Change change = changes.peek();
         change != null && change.index <= appliedIndex;
         change = changes.peek()) {

@@ -46,7 +46,7 @@ record Proposal(
      * A write that has waited less than this is not checked for abandonment. Nearly all writes are
      * that fast, and the check would read from another core's cache.
      */
-    private static final long PROMPT_NS = 1_000_000;
+    private static final long ABANDON_CHECK_AFTER_NS = 1_000_000;
 
     void proposed(long nowNs) {
       if (write != null) {
@@ -69,8 +69,8 @@ record Proposal(
     }
 
     /** Whether the write must no longer be proposed, because it has timed out or was abandoned. */
-    boolean hasEnded(long nowNs) {
-      return isExpired(nowNs) || (nowNs - beganNs >= PROMPT_NS && isAbandoned());
+    boolean isClosed(long nowNs) {
+      return isExpired(nowNs) || (nowNs - beganNs >= ABANDON_CHECK_AFTER_NS && isAbandoned());
     }
   }
 }

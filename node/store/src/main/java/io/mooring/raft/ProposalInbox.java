@@ -27,7 +27,7 @@ final class ProposalInbox {
 
   private final DriverConfig config;
   private final Loop loop;
-  private final WriteWindows windows;
+  private final ConcurrencyLimiters limiters;
   private final Mailbox<Proposal> ordinary;
   private final Mailbox<Proposal> privileged;
   private final MemoryAccount memory;
@@ -36,11 +36,11 @@ final class ProposalInbox {
       DriverConfig config,
       MemoryAccount inboxMemory,
       Loop loop,
-      WriteWindows windows,
+      ConcurrencyLimiters limiters,
       Consumer<List<Proposal>> receiver) {
     this.config = config;
     this.loop = loop;
-    this.windows = windows;
+    this.limiters = limiters;
     this.memory = inboxMemory.subaccount(config.maxWaitingBytes());
     this.ordinary = new Mailbox<>(loop, config.maxWaiting(), receiver);
     this.privileged = new Mailbox<>(loop, config.maxWaiting(), receiver);
@@ -73,7 +73,7 @@ final class ProposalInbox {
             ? remainingNs
             : Math.min(remainingNs, config.requestTimeoutNs());
     long nowNs = loop.nowNs();
-    if (write != null && !isPrivileged && !windows.admits(ordinary.size(), timeoutNs, nowNs)) {
+    if (write != null && !isPrivileged && !limiters.admits(ordinary.size(), timeoutNs, nowNs)) {
       return BackPressure.Reason.DEADLINE.exception();
     }
     int bytes = CommandCodec.HEADER_BYTES + command.getSerializedSize();
@@ -82,7 +82,7 @@ final class ProposalInbox {
     }
     if (isPrivileged) {
       memory.acquire(bytes);
-    } else if (!memory.tryAcquireOrFirst(bytes)) {
+    } else if (!memory.tryAcquireOrIfEmpty(bytes)) {
       return BackPressure.Reason.WRITE_MEMORY.exception();
     }
     byte[] entry = CommandEntry.encode(config.core().memberId(), config.processEpoch(), command);

@@ -12,10 +12,10 @@ import io.mooring.raft.Proposal.Waiting;
 import io.mooring.raft.core.ConfigChange;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.Message;
-import io.mooring.raft.core.Proposed;
+import io.mooring.raft.core.ProposeResult;
 import io.mooring.raft.core.ProposedEntry;
 import io.mooring.raft.core.Raft;
-import io.mooring.raft.core.Refusal;
+import io.mooring.raft.core.Rejection;
 import io.mooring.raft.core.Role;
 import io.mooring.raft.core.SoftState;
 import it.unimi.dsi.fastutil.longs.Long2ObjectMap;
@@ -60,7 +60,7 @@ final class ProposalQueue {
 
   private final DriverConfig config;
   private final ReplyBatch replies;
-  private final WriteWindows windows = new WriteWindows();
+  private final ConcurrencyLimiters limiters = new ConcurrencyLimiters();
 
   private final ArrayDeque<Proposal> held = new ArrayDeque<>();
   private final MemoryAccount heldMemory;
@@ -88,13 +88,13 @@ final class ProposalQueue {
   /**
    * A write that was appended locally or forwarded to the leader.
    *
-   * @param term the term in which it was proposed, or {@link #UNKNOWABLE} if the log cannot prove
+   * @param term the term in which it was proposed, or {@link #UNKNOWN_TERM} if the log cannot prove
    *     that it was lost
    */
   private record InLog(Proposal proposal, long term) {}
 
   /** Higher than any term, so that such a write is never proposed again. */
-  private static final long UNKNOWABLE = Long.MAX_VALUE;
+  private static final long UNKNOWN_TERM = Long.MAX_VALUE;
 
   /** A write to which the apply thread will respond, unless its deadline passes first. */
   private record Applying(long index, Waiting waiting) {}
@@ -108,26 +108,26 @@ final class ProposalQueue {
     this.sequence = config.processEpoch() & (Long.MAX_VALUE >> 1);
   }
 
-  WriteWindows windows() {
-    return windows;
+  ConcurrencyLimiters limiters() {
+    return limiters;
   }
 
   /** Adds a turn's writes, rejecting those that exceed a limit. */
   void add(List<Proposal> arrived) {
     for (Proposal proposal : arrived) {
       if (held.size() + heldChanges.size() + inLog.size() >= config.maxWaiting()) {
-        refuse(proposal, BackPressure.Reason.WAITING_WRITES.exception());
+        reject(proposal, BackPressure.Reason.WAITING_WRITES.exception());
       } else if (tryAcquire(proposal)) {
         (proposal.change() == null ? held : heldChanges).add(proposal);
       } else {
-        refuse(proposal, BackPressure.Reason.WRITE_MEMORY.exception());
+        reject(proposal, BackPressure.Reason.WRITE_MEMORY.exception());
       }
     }
     publishPending();
   }
 
   private void publishPending() {
-    windows.setPending(held.size() + inLog.size() + applying.size());
+    limiters.setPending(held.size() + inLog.size() + applying.size());
   }
 
   private boolean tryAcquire(Proposal proposal) {
@@ -135,7 +135,7 @@ final class ProposalQueue {
       heldMemory.acquire(proposal.entry().length);
       return true;
     }
-    return heldMemory.tryAcquireOrFirst(proposal.entry().length);
+    return heldMemory.tryAcquireOrIfEmpty(proposal.entry().length);
   }
 
   private Proposal removeFirst(ArrayDeque<Proposal> from) {
@@ -150,7 +150,7 @@ final class ProposalQueue {
     inLogBytes += proposal.entry().length;
   }
 
-  private void refuse(Proposal proposal, RuntimeException reason) {
+  private void reject(Proposal proposal, RuntimeException reason) {
     replies.fail(proposal.waiting().reply(), reason);
   }
 
@@ -166,27 +166,27 @@ final class ProposalQueue {
     while (!held.isEmpty() && !paused) {
       List<ProposedEntry> entries = nextEntries(soft.role() == Role.Kind.LEADER, nowNs);
       if (entries.isEmpty()) {
-        if (dropEnded(held, nowNs)) {
+        if (dropClosed(held, nowNs)) {
           continue;
         }
         return;
       }
-      Proposed proposed = raft.propose(sequence + 1, entries);
-      for (int i = 0; i < proposed.taken(); i++) {
+      ProposeResult proposed = raft.propose(sequence + 1, entries);
+      for (int i = 0; i < proposed.accepted(); i++) {
         addToLog(removeFirst(held), soft.term(), nowNs);
       }
-      Refusal refusal = proposed.refusal();
-      if (refusal == null) {
+      Rejection rejection = proposed.rejection();
+      if (rejection == null) {
         continue; // there may be more writes after one whose call has closed
       }
-      if (isTemporary(refusal)) {
+      if (isTemporary(rejection)) {
         return;
       }
       // The core rejected only the first remaining write, but a full log would reject all the
       // others too.
       do {
-        refuse(removeFirst(held), error(refusal));
-      } while (refusal == Refusal.FULL && !held.isEmpty());
+        reject(removeFirst(held), error(rejection));
+      } while (rejection == Rejection.FULL && !held.isEmpty());
     }
   }
 
@@ -201,7 +201,7 @@ final class ProposalQueue {
     for (Proposal proposal : held) {
       bytes += proposal.entry().length;
       boolean fits = leads || bytes <= config.maxWaitingBytes() || proposal.privileged();
-      if (!fits || proposal.waiting().hasEnded(nowNs)) {
+      if (!fits || proposal.waiting().isClosed(nowNs)) {
         break;
       }
       CommandEntry.setSequence(proposal.entry(), sequence + entries.size() + 1);
@@ -214,30 +214,30 @@ final class ProposalQueue {
    * If the first write's call has closed, fails every write whose call has closed. Returns whether
    * any were failed.
    */
-  private boolean dropEnded(ArrayDeque<Proposal> from, long nowNs) {
-    return from.getFirst().waiting().hasEnded(nowNs)
-        && from.removeIf(proposal -> endHeld(proposal, nowNs, beganNs -> EtcdError.TIMEOUT));
+  private boolean dropClosed(ArrayDeque<Proposal> from, long nowNs) {
+    return from.getFirst().waiting().isClosed(nowNs)
+        && from.removeIf(proposal -> failIfClosed(proposal, nowNs, beganNs -> EtcdError.TIMEOUT));
   }
 
   private void proposeChanges(Raft raft, long nowNs) {
     while (!heldChanges.isEmpty()) {
-      if (dropEnded(heldChanges, nowNs)) {
+      if (dropClosed(heldChanges, nowNs)) {
         continue;
       }
       Proposal first = heldChanges.getFirst();
       CommandEntry.setSequence(first.entry(), sequence + 1);
       MembershipChange change = Check.present(first.change(), "not a change of members");
-      Refusal refusal =
+      Rejection rejection =
           raft.proposeConfChange(
               sequence + 1, new ConfigChange(List.of(step(change)), first.entry()));
-      if (refusal != null && isTemporary(refusal)) {
+      if (rejection != null && isTemporary(rejection)) {
         return;
       }
       removeFirst(heldChanges);
-      if (refusal == null) {
+      if (rejection == null) {
         addToLog(first, raft.softState().term(), nowNs);
       } else {
-        refuse(first, error(refusal));
+        reject(first, error(rejection));
       }
     }
   }
@@ -252,15 +252,15 @@ final class ProposalQueue {
     return new ConfigChange.Step(kind, change.memberId());
   }
 
-  private static boolean isTemporary(Refusal refusal) {
-    return switch (refusal) {
+  private static boolean isTemporary(Rejection rejection) {
+    return switch (rejection) {
       case NO_LEADER, NOT_LEADER, IN_TRANSFER, CHANGE_PENDING -> true;
       case TOO_LARGE, FULL, CHANGE_INVALID, NOT_VOTER, STALE -> false;
     };
   }
 
-  private static RuntimeException error(Refusal refusal) {
-    return switch (refusal) {
+  private static RuntimeException error(Rejection rejection) {
+    return switch (rejection) {
       case TOO_LARGE -> EtcdError.REQUEST_TOO_LARGE.exception();
       case STALE -> new StaleViewException();
       case FULL -> BackPressure.Reason.UNCOMMITTED.exception();
@@ -274,12 +274,12 @@ final class ProposalQueue {
    *
    * @param logWriteNs the duration of the last log write
    */
-  Committed committed(List<Entry> entries, long nowNs, long logWriteNs) {
+  CommittedBatch committed(List<Entry> entries, long nowNs, long logWriteNs) {
     List<@Nullable Reply<Outcome>> callers = new ArrayList<>(entries.size());
     for (Entry entry : entries) {
       if (entry.term() > committedTerm) {
         committedTerm = entry.term();
-        holdLost();
+        requeueLost();
       }
       byte[] command = CommandEntry.command(entry);
       Waiting waiting = null;
@@ -293,7 +293,7 @@ final class ProposalQueue {
         applying.add(new Applying(entry.index(), waiting));
       }
     }
-    return new Committed(entries, callers);
+    return new CommittedBatch(entries, callers);
   }
 
   private @Nullable Waiting removeFromLog(long number) {
@@ -309,7 +309,7 @@ final class ProposalQueue {
    * Holds again the writes that are certainly lost, which are those proposed before {@link
    * #committedTerm}.
    */
-  private void holdLost() {
+  private void requeueLost() {
     long[] lost =
         inLog.long2ObjectEntrySet().stream()
             .filter(each -> each.getValue().term < committedTerm)
@@ -317,11 +317,11 @@ final class ProposalQueue {
             .sorted()
             .toArray();
     for (int i = lost.length - 1; i >= 0; i--) { // in reverse, so that the oldest ends up first
-      holdAgain(lost[i]);
+      requeue(lost[i]);
     }
   }
 
-  private void holdAgain(long number) {
+  private void requeue(long number) {
     InLog found = inLog.remove(number);
     if (found != null) {
       Proposal proposal = found.proposal;
@@ -335,21 +335,21 @@ final class ProposalQueue {
    * Handles the leader's rejection of forwarded writes. They are held again if a retry can succeed,
    * and otherwise fail as if this member had rejected them.
    */
-  void refused(Message.ProposalsRefused message) {
-    Refusal refusal = message.refusal();
+  void rejected(Message.ProposalsRejected message) {
+    Rejection rejection = message.rejection();
     long first = message.firstNumber();
     for (long number = first + message.count() - 1; number >= first; number--) {
       InLog found = inLog.get(number);
       if (found == null) {
         continue; // its deadline has passed
       }
-      if (isTemporary(refusal)) {
+      if (isTemporary(rejection)) {
         paused |= found.proposal.change() == null;
         changesPaused |= found.proposal.change() != null;
-        holdAgain(number);
+        requeue(number);
       } else {
         Waiting waiting = Check.present(removeFromLog(number), "no such write");
-        replies.fail(waiting.reply(), error(refusal));
+        replies.fail(waiting.reply(), error(rejection));
       }
     }
   }
@@ -368,7 +368,7 @@ final class ProposalQueue {
    */
   void installed(long index, long nowNs) {
     applied(index, nowNs);
-    inLog.replaceAll((number, each) -> new InLog(each.proposal, UNKNOWABLE));
+    inLog.replaceAll((number, each) -> new InLog(each.proposal, UNKNOWN_TERM));
   }
 
   /** Records that the apply thread has responded to all writes up to {@code index}. */
@@ -377,10 +377,10 @@ final class ProposalQueue {
         first != null && first.index <= index;
         first = applying.peek()) {
       Waiting done = applying.remove().waiting;
-      windows.applied(
+      limiters.applied(
           nowNs - done.beganNs(), done.deadlineNs() - done.beganNs(), done.isAbandoned());
     }
-    windows.adjust(nowNs);
+    limiters.adjust(nowNs);
     publishPending();
   }
 
@@ -395,8 +395,8 @@ final class ProposalQueue {
     // DEADLINE_EXCEEDED, which tells the client that nothing was written.
     LongFunction<EtcdError> heldReason =
         hasLeader ? reason : beganNs -> EtcdError.DEADLINE_EXCEEDED;
-    held.removeIf(proposal -> endHeld(proposal, nowNs, heldReason));
-    heldChanges.removeIf(proposal -> endHeld(proposal, nowNs, heldReason));
+    held.removeIf(proposal -> failIfClosed(proposal, nowNs, heldReason));
+    heldChanges.removeIf(proposal -> failIfClosed(proposal, nowNs, heldReason));
     ObjectIterator<Long2ObjectMap.Entry<InLog>> waiting =
         inLog.long2ObjectEntrySet().fastIterator();
     while (waiting.hasNext()) {
@@ -411,12 +411,12 @@ final class ProposalQueue {
   }
 
   /** Fails a held write and returns true if its call has closed. */
-  private boolean endHeld(Proposal proposal, long nowNs, LongFunction<EtcdError> reason) {
+  private boolean failIfClosed(Proposal proposal, long nowNs, LongFunction<EtcdError> reason) {
     if (!expire(proposal.waiting(), nowNs, reason)) {
       if (!proposal.waiting().isAbandoned()) {
         return false;
       }
-      refuse(proposal, EtcdError.REQUEST_CANCELED.exception());
+      reject(proposal, EtcdError.REQUEST_CANCELED.exception());
     }
     heldMemory.release(proposal.entry().length);
     return true;
@@ -425,7 +425,7 @@ final class ProposalQueue {
   private boolean expireProposed(Waiting waiting, long nowNs, LongFunction<EtcdError> reason) {
     boolean expired = expire(waiting, nowNs, reason);
     if (expired) {
-      windows.expired(waiting.deadlineNs() - waiting.beganNs());
+      limiters.expired(waiting.deadlineNs() - waiting.beganNs());
     }
     return expired;
   }

@@ -71,7 +71,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private static final long NO_DEADLINE_NS = TimeUnit.DAYS.toNanos(365);
 
   /** More than all other members together keep in flight to this one. */
-  private static final long MOST_MESSAGE_INBOX_BYTES = 128L << 20;
+  private static final long MAX_MESSAGE_INBOX_BYTES = 128L << 20;
 
   private static final int MAX_MESSAGE_INBOX_BATCHES = 16_384;
 
@@ -109,12 +109,12 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private final ReadQueue reads;
   private final LeadershipTransfers leadershipTransfers;
   private final WriteTimeoutReason writeTimeoutReason;
-  private final Truncation truncation;
+  private final LogTruncation truncation;
   private final DiskWatchdog diskWatchdog;
   private @Nullable Applier applier;
 
   /** Null unless the log is being replayed. */
-  private @Nullable Replay replay;
+  private @Nullable LogReplay replay;
 
   /** Null until the log has been replayed. */
   private @Nullable Raft raft;
@@ -181,16 +181,16 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.reads = new ReadQueue(config, replies, status.meter(), lag);
     this.leadershipTransfers = new LeadershipTransfers(replies);
     this.writeTimeoutReason = new WriteTimeoutReason(config, transport);
-    this.truncation = new Truncation(this::truncateLog, config.retainedEntries());
+    this.truncation = new LogTruncation(this::truncateLog, config.retainedEntries());
     this.diskWatchdog = new DiskWatchdog(config.tickNs());
     this.proposalInbox =
-        new ProposalInbox(config, inboxMemory, loop, proposals.windows(), this::onProposals);
+        new ProposalInbox(config, inboxMemory, loop, proposals.limiters(), this::onProposals);
     this.backlogGrace = new BacklogGrace(config);
     this.readInbox = new Mailbox<>(loop, config.maxWaiting(), this::onReads);
     // Received entries become backlog, so reuse the backlog limit, which scales with the heap.
     long maxMessageBytes =
         Math.max(
-            Math.min(MOST_MESSAGE_INBOX_BYTES, config.core().limits().maxBacklogBytes()),
+            Math.min(MAX_MESSAGE_INBOX_BYTES, config.core().limits().maxBacklogBytes()),
             2L * config.maxEntryBytes());
     this.messageMemory = inboxMemory.subaccount(maxMessageBytes);
     this.messageInbox = new Mailbox<>(loop, MAX_MESSAGE_INBOX_BATCHES, this::onMessages);
@@ -243,13 +243,13 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
       @Nullable ClientWrite write,
       @Nullable LagLimit lagLimit) {
     Reply<Outcome> reply = Reply.on(caller);
-    EtcdException refusal =
+    EtcdException rejection =
         stopRequested
             ? EtcdError.STOPPED.exception()
             : proposalInbox.offer(
                 command, remainingNs(caller, deadlineNs), reply, write, lagLimit, applyGap());
-    if (refusal != null) {
-      reply.promise().fail(refusal);
+    if (rejection != null) {
+      reply.promise().fail(rejection);
     }
     return reply.promise().future();
   }
@@ -267,9 +267,9 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   @Override
   public Future<View> linearizable(Loop caller, long deadlineNs) {
     if (stopRequested) {
-      Promise<View> refused = caller.promise();
-      refused.fail(EtcdError.STOPPED.exception());
-      return refused.future();
+      Promise<View> rejected = caller.promise();
+      rejected.fail(EtcdError.STOPPED.exception());
+      return rejected.future();
     }
     long remainingNs = remainingNs(caller, deadlineNs);
     return remainingNs < config.requestTimeoutNs()
@@ -338,7 +338,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
           advance();
         },
         () -> {
-          refuse(reply);
+          reject(reply);
           replies.flush();
         });
     return reply.promise().future();
@@ -363,15 +363,15 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   @Override
   public RaftStatus status() {
-    return status.status().with(view().appliedIndex());
+    return status.status().withAppliedIndex(view().appliedIndex());
   }
 
   /**
    * Whether the cluster can do without this member: the others have elected a leader without its
    * vote since it started, and those connected to it form a majority. Any thread.
    */
-  public boolean othersServe() {
-    return status.othersServe(view().members().voters());
+  public boolean othersCanServe() {
+    return status.othersCanServe(view().members().voters());
   }
 
   @Override
@@ -415,7 +415,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   public boolean received(List<Message> messages, long bytes) {
     // An empty queue accepts any size, because the leader may allow larger entries than this member
     // does.
-    if (!messageMemory.tryAcquireOrFirst(bytes)) {
+    if (!messageMemory.tryAcquireOrIfEmpty(bytes)) {
       return false;
     }
     if (!messageInbox.offer(new ReceivedMessages(messages, bytes))) {
@@ -497,7 +497,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   private void onProposals(List<Proposal> arrived) {
     if (stopped) {
-      arrived.forEach(proposal -> refuse(proposal.waiting().reply()));
+      arrived.forEach(proposal -> reject(proposal.waiting().reply()));
       replies.flush();
       return;
     }
@@ -511,7 +511,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   private void onReads(List<ReadQueue.Read> arrived) {
     if (stopped) {
-      arrived.forEach(read -> refuse(read.reply()));
+      arrived.forEach(read -> reject(read.reply()));
       replies.flush();
       return;
     }
@@ -566,16 +566,16 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   private void replayLog(Applier to) {
     applier = to;
-    replay = new Replay(config.core().limits(), log, to, view(), this::guarded);
-    replay.run(this::participate);
+    replay = new LogReplay(config.core().limits(), log, to, view(), this::guarded);
+    replay.run(this::startCore);
   }
 
-  private void participate(Replay finished) {
+  private void startCore(LogReplay finished) {
     RaftStart start = finished.result(membership.afterReplay(view().membership()), view());
     Check.that(start.applied().index() == view().appliedIndex(), "replay is not finished (R26)");
     raft = new Raft(config.core(), start, new SplittableRandom(config.processEpoch()));
     if (config.maxHeldLogBytes() > 0) {
-      raft.logBegins(log.opened().previous().index());
+      raft.reportLogStart(log.opened().previous().index());
     }
     replay = null;
     Configuration members = raft.configuration();
@@ -607,22 +607,22 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   private void runCore(Raft core, View now) {
-    if (now.appliedIndex() > core.appliedIndex() && !isInstalled(now)) {
-      membership.follow(core, now.appliedIndex());
+    if (now.appliedIndex() > core.appliedIndex() && !isFromInstallingSnapshot(now)) {
+      membership.applyChangesUpTo(core, now.appliedIndex());
       core.applied(now.appliedIndex());
       proposals.applied(now.appliedIndex(), loop.nowNs());
     }
     Ready ready;
     do {
-      follow(core.softState());
+      updateSoftState(core.softState());
       // Requests sent over a broken connection would be lost, so they wait for the connection.
-      if (status.reaches(soft.leaderId())) {
+      if (status.canReach(soft.leaderId())) {
         long nowNs = loop.nowNs();
         proposals.propose(core, nowNs);
         reads.begin(core, nowNs);
       }
       ready = core.ready();
-      carryOut(core, ready);
+      processReady(core, ready);
     } while (!ready.isEmpty());
     reads.resolve(now);
     lag.applied(now.appliedIndex());
@@ -630,10 +630,11 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   /** Whether this loop has work to do as soon as the state machine applies more entries. */
   private boolean waitsForApply(Raft core, View now) {
-    return !isInstalled(now) && (isStopping() || !reads.isEmpty() || core.waitsForApply());
+    return !isFromInstallingSnapshot(now)
+        && (isStopping() || !reads.isEmpty() || core.waitsForApply());
   }
 
-  private void carryOut(Raft core, Ready ready) {
+  private void processReady(Raft core, Ready ready) {
     if (!ready.messages().isEmpty()) {
       transport.send(ready.messages());
     }
@@ -653,8 +654,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     for (ReadState read : ready.reads()) {
       reads.confirmed(read, soft.term());
     }
-    for (Message.ProposalsRefused refused : ready.refused()) {
-      proposals.refused(refused);
+    for (Message.ProposalsRejected rejected : ready.rejected()) {
+      proposals.rejected(rejected);
     }
     ready.logReads().forEach(read -> readLog(core, read));
     sendSnapshots(core.softState(), ready.snapshotRecipients());
@@ -689,14 +690,14 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * Handles a change of role, term or leader. Reads that were sent to the previous leader fail,
    * because its response could be stale (R13).
    */
-  private void follow(SoftState now) {
+  private void updateSoftState(SoftState now) {
     boolean sameLeader = now.leaderId() == soft.leaderId() && now.term() == soft.term();
     if (!sameLeader && soft.leaderId() != 0) {
       reads.leaderChanged();
     }
     if (!now.equals(soft)) {
-      writeTimeoutReason.follow(soft, now, loop.nowNs());
-      leadershipTransfers.leaderIs(now.leaderId());
+      writeTimeoutReason.onSoftStateChange(soft, now, loop.nowNs());
+      leadershipTransfers.onLeader(now.leaderId());
       proposals.retry();
       soft = now;
     }
@@ -724,7 +725,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private void checkLag(Raft core) {
     long nowNs = loop.nowNs();
     if (soft.role() == Role.Kind.LEADER && core.configuration().members().size() == 1) {
-      lag.currentAt(nowNs); // no client can see a newer state on another member
+      lag.markUpToDate(nowNs); // no client can see a newer state on another member
     }
     lag.tick(nowNs, status.leaderlessNs());
     if (lag.takeProbe(nowNs)) {
@@ -737,29 +738,29 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * needs every entry written in the meantime, or it will need another snapshot. Those entries take
    * less space than the store, as long as the transfer is faster than the write rate.
    */
-  private long heldLogBytes() {
+  private long maxRetainedLogBytes() {
     long bytes = config.maxHeldLogBytes();
     return bytes > 0 && core().hasSnapshotRecipient()
         ? bytes + view().engine().state().logicalBytes()
         : bytes;
   }
 
-  private void truncateLog(long index, long heldIndex) {
+  private void truncateLog(long index, long retainIndex) {
     // Always retain some entries: a follower does not know what the others are missing, and may
     // become their leader.
     boolean alone = core().configuration().members().size() == 1;
     log.truncateBefore(
         index,
-        heldIndex,
+        retainIndex,
         alone ? 0 : config.core().limits().retainedBytes(),
-        heldLogBytes(),
+        maxRetainedLogBytes(),
         previous ->
             guarded(
                 () -> {
                   // During a snapshot installation, the log may have been restarted since the
                   // truncation.
                   if (config.maxHeldLogBytes() > 0 && !core().isInstalling()) {
-                    core().logBegins(previous);
+                    core().reportLogStart(previous);
                   }
                 }));
   }
@@ -846,7 +847,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private void replaceState(Raft core, SnapshotMetadata snapshot) {
     // Any in-flight append completes first, because the log thread runs its tasks and reports their
     // completions in order.
-    core.loaded(snapshot);
+    core.snapshotLoaded(snapshot);
     // Pass the current hard state: it may not be durable yet, and may be the only one that has the
     // snapshot's term.
     HardState hardState = core.hardState();
@@ -870,7 +871,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         index);
     installing = null;
     membership.installed(index);
-    core.installed(snapshot);
+    core.snapshotInstalled(snapshot);
     Check.that(
         core.configuration().equals(membership.afterReplay(view.membership())),
         "member table and consensus differ (R21)",
@@ -883,10 +884,10 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   /**
    * Whether a view comes from the snapshot that is being installed. The core never handed out that
-   * snapshot's entries, so it learns of them through {@link Raft#installed} rather than {@link
-   * Raft#applied}.
+   * snapshot's entries, so it learns of them through {@link Raft#snapshotInstalled} rather than
+   * {@link Raft#applied}.
    */
-  private boolean isInstalled(View view) {
+  private boolean isFromInstallingSnapshot(View view) {
     SnapshotMetadata current = installing;
     return current != null && view.appliedIndex() >= current.last().index();
   }
@@ -952,7 +953,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   /** Fails a request that reached the Raft event loop after the driver had stopped. */
-  private void refuse(Reply<?> reply) {
+  private void reject(Reply<?> reply) {
     replies.fail(reply, EtcdError.STOPPED.exception());
   }
 

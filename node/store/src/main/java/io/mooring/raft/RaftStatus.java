@@ -23,7 +23,7 @@ public record RaftStatus(
    * Returns a copy with the given applied index. The last index and commit index are raised to
    * match, because applied entries are also in the log and committed.
    */
-  RaftStatus with(long applied) {
+  RaftStatus withAppliedIndex(long applied) {
     return new RaftStatus(
         term,
         leaderId,

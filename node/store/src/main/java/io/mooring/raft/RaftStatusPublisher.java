@@ -83,8 +83,8 @@ final class RaftStatusPublisher implements MemberLinks {
     return matchIndexes.getOrDefault(other, UNKNOWN);
   }
 
-  /** See {@link RaftDriver#othersServe}. */
-  boolean othersServe(Collection<Long> voters) {
+  /** See {@link RaftDriver#othersCanServe}. */
+  boolean othersCanServe(Collection<Long> voters) {
     long connected = voters.stream().filter(id -> id != memberId && connectedNs(id) >= 0).count();
     return status.leaderId() != 0 && !voted && connected > voters.size() / 2;
   }
@@ -92,7 +92,7 @@ final class RaftStatusPublisher implements MemberLinks {
   /**
    * Whether requests can reach the leader, because this member is the leader or is connected to it.
    */
-  boolean reaches(long leaderId) {
+  boolean canReach(long leaderId) {
     return leaderId == memberId || (leaderId != 0 && connectedNs(leaderId) >= 0);
   }
 

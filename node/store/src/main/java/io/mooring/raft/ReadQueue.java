@@ -164,23 +164,23 @@ final class ReadQueue {
    * Handles the confirmation of a round by the leader of {@code term}. Ignores it if the round is
    * no longer open.
    */
-  void confirmed(ReadState answer, long term) {
-    if (!isOpen(answer.context())) {
+  void confirmed(ReadState response, long term) {
+    if (!isOpen(response.context())) {
       meter.slowReads.increment();
       return;
     }
     Round round;
     do {
       round = rounds.remove();
-      if (round.context == answer.context() && !rounds.isEmpty() && !round.reads.isEmpty()) {
+      if (round.context == response.context() && !rounds.isEmpty() && !round.reads.isEmpty()) {
         meter.slowReads.increment(); // the round had already been retried
       }
       round.reads.removeIf(this::skipsApply);
       if (!round.reads.isEmpty()) {
-        confirmed.add(new Confirmed(answer.index(), term, round.reads));
+        confirmed.add(new Confirmed(response.index(), term, round.reads));
       }
-    } while (round.context != answer.context());
-    lag.leaderApplied(answer.index() - answer.leaderBacklog(), round.beganNs);
+    } while (round.context != response.context());
+    lag.leaderApplied(response.index() - response.leaderBacklog(), round.beganNs);
   }
 
   private boolean isOpen(long context) {

@@ -34,7 +34,7 @@ final class WriteTimeoutReason {
   }
 
   /** Records when this member becomes the leader. */
-  void follow(SoftState before, SoftState now, long nowNs) {
+  void onSoftStateChange(SoftState before, SoftState now, long nowNs) {
     boolean leads = now.role() == Role.Kind.LEADER;
     if (leads && (before.role() != Role.Kind.LEADER || before.term() != now.term())) {
       elected = true;

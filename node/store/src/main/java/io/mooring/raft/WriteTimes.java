@@ -12,7 +12,7 @@ public abstract class WriteTimes {
   private static final long NOT_YET = -1;
 
   private long waitedNs = NOT_YET;
-  private long agreedNs = NOT_YET;
+  private long consensusNs = NOT_YET;
   private long loggedNs = NOT_YET;
 
   /** Records that the write was appended to the log or forwarded to the leader. */
@@ -26,7 +26,7 @@ public abstract class WriteTimes {
    * @param logWriteNs the duration of this member's last log write, including its fsync
    */
   final void committed(long sinceArrivalNs, long logWriteNs) {
-    agreedNs = sinceArrivalNs - waitedNs;
+    consensusNs = sinceArrivalNs - waitedNs;
     loggedNs = logWriteNs;
   }
 
@@ -41,15 +41,15 @@ public abstract class WriteTimes {
       return "all of it waiting for a leader or for earlier writes";
     }
     String waiting = ms(waitedNs) + " ms waiting, ";
-    if (agreedNs == NOT_YET) {
+    if (consensusNs == NOT_YET) {
       return waiting + "then not committed by a quorum within " + ms(tookNs - waitedNs) + " ms";
     }
     return waiting
-        + ms(agreedNs)
+        + ms(consensusNs)
         + " ms in consensus (local log: "
         + ms(loggedNs)
         + " ms), "
-        + ms(Math.max(0, tookNs - waitedNs - agreedNs))
+        + ms(Math.max(0, tookNs - waitedNs - consensusNs))
         + " ms until applied";
   }
 
@@ -59,8 +59,8 @@ public abstract class WriteTimes {
   }
 
   /** Time from being appended or forwarded until being committed; negative if it never was. */
-  public final long agreedNs() {
-    return agreedNs;
+  public final long consensusNs() {
+    return consensusNs;
   }
 
   /**

@@ -8,8 +8,8 @@ import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseKeys;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.LeaseRows;
+import io.mooring.outage.DeferralPolicy.Kind;
 import io.mooring.outage.GuardedPrefix;
-import io.mooring.outage.HoldPolicy.Kind;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -72,7 +72,8 @@ public final class LeaseKeysReader implements LeaseKeys {
     ByteString lockSuffix = lockSuffix(leaseId);
     Set<Kind> kinds = EnumSet.noneOf(Kind.class);
     Map<Group, Integer> ownKeys = new LinkedHashMap<>();
-    try (TableCursor rows = LeaseRows.attachments(snapshot, leaseId, LeaseRows.nothing(), null)) {
+    try (TableCursor rows =
+        LeaseRows.attachments(snapshot, leaseId, LeaseRows.emptyValue(), null)) {
       while (rows.next()) {
         ByteString key = ByteString.copyFrom(LeaseRows.attachedKey(rows.key()));
         kinds.add(key.endsWith(lockSuffix) ? Kind.LOCK : kindOfKey.of(snapshot, key));

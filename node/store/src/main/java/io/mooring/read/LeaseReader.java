@@ -69,7 +69,7 @@ public final class LeaseReader {
               try (Snapshot snapshot = view.engine().snapshot()) {
                 if (!LeaseRows.allAttached(snapshot, leaseId, key -> append(reply, key))
                     || !reply.reserve()) {
-                  throw ReplyBuffer.REFUSAL.exception();
+                  throw ReplyBuffer.REJECTION.exception();
                 }
                 return reply;
               }
@@ -93,7 +93,7 @@ public final class LeaseReader {
    * @return the result of {@code work}
    */
   public <T extends @Nullable Object> Future<T> withKeys(
-      View view, Function<Authorizer.LeaseKeys, T> work) {
+      View view, Function<Authorizer.AttachedKeys, T> work) {
     Promise<T> promise = loop.promise();
     waiting.add(new Work<>(work, promise));
     if (waiting.size() == 1) {
@@ -104,10 +104,10 @@ public final class LeaseReader {
 
   /** A computation, and the promise for its result. */
   private record Work<T extends @Nullable Object>(
-      Function<Authorizer.LeaseKeys, T> work, Promise<T> promise) {
+      Function<Authorizer.AttachedKeys, T> work, Promise<T> promise) {
 
     /** Runs on a reader thread. Returns the action that completes the promise on the event loop. */
-    Runnable run(Authorizer.LeaseKeys keys) {
+    Runnable run(Authorizer.AttachedKeys keys) {
       T result = work.apply(keys);
       return () -> promise.complete(result);
     }
@@ -126,7 +126,7 @@ public final class LeaseReader {
    * its own reader task.
    */
   public <T extends @Nullable Object> Future<T> withManyKeys(
-      View view, Function<Authorizer.LeaseKeys, T> work) {
+      View view, Function<Authorizer.AttachedKeys, T> work) {
     return readers.submit(
         loop,
         () -> {

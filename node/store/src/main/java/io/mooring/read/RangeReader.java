@@ -14,14 +14,14 @@ import io.mooring.base.Check;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.DeferredReads;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.machine.mvcc.RangeScan;
-import io.mooring.machine.mvcc.Transaction;
+import io.mooring.machine.mvcc.TxnExecutor;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -106,7 +106,7 @@ public final class RangeReader {
    * @param deadlineNs on the client event loop's clock, or {@link Long#MAX_VALUE} for none
    */
   record Request(
-      RangeQuery query, long requestedRevision, View view, long deadlineNs, Holder client) {
+      RangeQuery query, long requestedRevision, View view, long deadlineNs, ClientIdentity client) {
 
     /** The main revision to read at. */
     long atRevision() {
@@ -164,11 +164,11 @@ public final class RangeReader {
    * @return the encoded {@code RangeResponse}, which the caller owns
    */
   public Future<ReplyBuffer> read(
-      RangeQuery query, long requestedRevision, View view, long deadlineNs, Holder client) {
-    WireError refusal =
-        RangeQuery.refuseRevision(requestedRevision, view.revision(), view.compactRevision());
-    if (refusal != null) {
-      return Future.failedFuture(refusal.exception());
+      RangeQuery query, long requestedRevision, View view, long deadlineNs, ClientIdentity client) {
+    WireError rejection =
+        RangeQuery.checkRevision(requestedRevision, view.revision(), view.compactRevision());
+    if (rejection != null) {
+      return Future.failedFuture(rejection.exception());
     }
     Request request = new Request(query, requestedRevision, view, deadlineNs, client);
     if (query.keys().point()) {
@@ -195,7 +195,7 @@ public final class RangeReader {
   private Future<ReplyBuffer> readStore(Request request) {
     Promise<ReplyBuffer> promise = loop.promise();
     if (reads.isEmpty()) {
-      loop.execute(this::sendReads);
+      loop.execute(this::submitReads);
     }
     reads.add(new StoreRead(request, promise));
     return promise.future();
@@ -207,21 +207,21 @@ public final class RangeReader {
             ? 0
             : peek.version().payload().length;
     ReplyBuffer reply = begin(request, HeaderWriter.MAX_BYTES + 32 + payloadBytes);
-    reply.endRange(request.query().answerPoint(peek.version(), reply));
-    return withinBudget(reply);
+    reply.endRange(request.query().runPoint(peek.version(), reply));
+    return reserveOrFail(reply);
   }
 
   /** Submits the batched reads to the reader threads. */
-  private void sendReads() {
+  private void submitReads() {
     boolean cold = reads.get(0).request.view().engine().base().isCold();
-    List<StoreRead> all = cold ? spreadPoints(reads) : reads;
+    List<StoreRead> all = cold ? submitColdPoints(reads) : reads;
     reads = new ArrayList<>();
     int from = 0;
     int weight = 0;
     for (int i = 0; i < all.size(); i++) {
       weight += all.get(i).request.query().keys().point() ? 1 : RANGE_WEIGHT;
       if (weight >= TASK_KEYS || i == all.size() - 1) {
-        send(all.subList(from, i + 1));
+        submit(all.subList(from, i + 1));
         from = i + 1;
         weight = 0;
       }
@@ -229,7 +229,7 @@ public final class RangeReader {
   }
 
   /** Submits single-key reads to the cold reader threads, and returns the remaining reads. */
-  private List<StoreRead> spreadPoints(List<StoreRead> all) {
+  private List<StoreRead> submitColdPoints(List<StoreRead> all) {
     List<StoreRead> kept = new ArrayList<>();
     List<StoreRead> points = new ArrayList<>();
     for (StoreRead read : all) {
@@ -244,7 +244,7 @@ public final class RangeReader {
     return kept;
   }
 
-  private void send(List<StoreRead> some) {
+  private void submit(List<StoreRead> some) {
     if (!readers.offer(new ReadTask(some))) {
       some.forEach(read -> read.promise.fail(BackPressure.Reason.READERS.exception()));
     }
@@ -268,9 +268,10 @@ public final class RangeReader {
           Request request = read.request;
           try {
             boolean sameEngine = request.view().engine() == engine;
-            read.reply = sameEngine ? scan(request, snapshot, this::passOn) : scan(request);
-          } catch (EtcdException refusal) {
-            read.failure = refusal;
+            read.reply =
+                sameEngine ? scan(request, snapshot, this::handOffOtherReads) : scan(request);
+          } catch (EtcdException rejection) {
+            read.failure = rejection;
           }
         }
       } catch (Throwable fault) {
@@ -287,7 +288,7 @@ public final class RangeReader {
      * Completes the finished reads and resubmits the waiting ones, so that they do not wait for the
      * current, long read.
      */
-    private void passOn() {
+    private void handOffOtherReads() {
       List<StoreRead> all = batch;
       int current = position;
       batch = all.subList(current, current + 1);
@@ -296,7 +297,7 @@ public final class RangeReader {
         complete(all.subList(0, current));
       }
       if (current + 1 < all.size()) {
-        send(all.subList(current + 1, all.size()));
+        submit(all.subList(current + 1, all.size()));
       }
     }
 
@@ -327,12 +328,12 @@ public final class RangeReader {
     try {
       if (!scan.countPending() && scan.advance(SHORT_RANGE_KEYS, LOOP_SLICE_BYTES)) {
         reply.endRange(scan.result());
-        return withinBudget(reply);
+        return reserveOrFail(reply);
       }
       // Bytes that are waiting for a reader thread also count toward the budget.
       if (!reply.reserve(reply.size() + scan.heldBytes())) {
         reply.close();
-        return Future.failedFuture(ReplyBuffer.REFUSAL.exception());
+        return Future.failedFuture(ReplyBuffer.REJECTION.exception());
       }
       Promise<ReplyBuffer> promise = loop.promise();
       handedOver = readers.offer(() -> finishOnReader(request, snapshot, scan, reply, promise));
@@ -357,7 +358,7 @@ public final class RangeReader {
       Promise<ReplyBuffer> promise) {
     try (snapshot;
         scan) {
-      refuseIfExpired(request.deadlineNs());
+      checkDeadline(request.deadlineNs());
       finish(scan, reply, () -> {});
     } catch (Throwable e) {
       reply.close();
@@ -377,17 +378,17 @@ public final class RangeReader {
   /**
    * Reads a whole range from a snapshot.
    *
-   * @param beforeLong runs if the range turns out to be long, before the rest is read
+   * @param onLongRead runs if the range turns out to be long, before the rest is read
    */
-  private ReplyBuffer scan(Request request, Snapshot snapshot, Runnable beforeLong) {
-    refuseIfExpired(request.deadlineNs());
+  private ReplyBuffer scan(Request request, Snapshot snapshot, Runnable onLongRead) {
+    checkDeadline(request.deadlineNs());
     if (snapshot.state().compactRevision() > request.atRevision()) {
       throw COMPACTED_DURING_READ;
     }
     boolean point = request.query().keys().point();
     ReplyBuffer reply = begin(request, point ? POINT_CHUNK_BYTES : RANGE_CHUNK_BYTES);
     try (RangeScan scan = new RangeScan(request.query(), snapshot, request.atRevision(), reply)) {
-      finish(scan, reply, beforeLong);
+      finish(scan, reply, onLongRead);
       return reply;
     } catch (Throwable e) {
       reply.close();
@@ -395,9 +396,9 @@ public final class RangeReader {
     }
   }
 
-  private static void finish(RangeScan scan, ReplyBuffer reply, Runnable beforeLong) {
+  private static void finish(RangeScan scan, ReplyBuffer reply, Runnable onLongRead) {
     if (scan.countPending() || !advance(scan, reply, SHORT_RANGE_KEYS)) {
-      beforeLong.run();
+      onLongRead.run();
       while (!advance(scan, reply, Integer.MAX_VALUE)) {}
     }
     reply.endRange(scan.result());
@@ -406,27 +407,27 @@ public final class RangeReader {
   private static boolean advance(RangeScan scan, ReplyBuffer reply, int maxKeys) {
     boolean done = scan.advance(maxKeys, READER_SLICE_BYTES);
     if (!reply.reserve(reply.size() + scan.heldBytes())) {
-      throw ReplyBuffer.REFUSAL.exception();
+      throw ReplyBuffer.REJECTION.exception();
     }
     return done;
   }
 
   private ReplyBuffer begin(Request request, int firstChunkBytes) {
     WireBuffer bytes = new WireBuffer(firstChunkBytes, chunks);
-    ReplyBuffer reply = ReplyBuffer.toRead(bytes, budget, request.client());
+    ReplyBuffer reply = ReplyBuffer.forRead(bytes, budget, request.client());
     headers.write(reply.bytes(), request.view().revision());
     return reply;
   }
 
-  private static Future<ReplyBuffer> withinBudget(ReplyBuffer reply) {
+  private static Future<ReplyBuffer> reserveOrFail(ReplyBuffer reply) {
     if (reply.reserve()) {
       return Future.succeededFuture(reply);
     }
     reply.close();
-    return Future.failedFuture(ReplyBuffer.REFUSAL.exception());
+    return Future.failedFuture(ReplyBuffer.REJECTION.exception());
   }
 
-  private void refuseIfExpired(long deadlineNs) {
+  private void checkDeadline(long deadlineNs) {
     if (deadlineNs != Long.MAX_VALUE && loop.nowNs() - deadlineNs >= 0) {
       throw EtcdError.DEADLINE_EXCEEDED.exception();
     }
@@ -455,13 +456,14 @@ public final class RangeReader {
    * Executes a validated read-only transaction.
    *
    * @param view at least as recent as the request requires
-   * @param deadlineNs as in {@link #read(RangeQuery, long, View, long, Holder)}
+   * @param deadlineNs as in {@link #read(RangeQuery, long, View, long, ClientIdentity)}
    * @return the encoded {@code TxnResponse}, which the caller owns
    */
-  public Future<ReplyBuffer> read(TxnRequest request, View view, long deadlineNs, Holder client) {
+  public Future<ReplyBuffer> read(
+      TxnRequest request, View view, long deadlineNs, ClientIdentity client) {
     return onReader(
             () -> {
-              refuseIfExpired(deadlineNs);
+              checkDeadline(deadlineNs);
               return readTxn(request, view, client);
             })
         .recover(
@@ -473,27 +475,27 @@ public final class RangeReader {
             });
   }
 
-  private ReplyBuffer readTxn(TxnRequest request, View view, Holder client) {
+  private ReplyBuffer readTxn(TxnRequest request, View view, ClientIdentity client) {
     try (Snapshot snapshot = view.engine().snapshot()) {
       long compactRevision = snapshot.state().compactRevision();
       if (compactRevision > view.revision()) {
         throw COMPACTED_DURING_READ;
       }
-      Transaction.Result result =
-          Transaction.read(request, snapshot, view.revision(), compactRevision);
+      TxnExecutor.Result result =
+          TxnExecutor.read(request, snapshot, view.revision(), compactRevision);
       DeferredReads reads = result.deferred();
       if (reads == null) {
-        throw Check.present(result.refusal(), "result with neither form").exception();
+        throw Check.present(result.rejection(), "result with neither form").exception();
       }
-      ReplyBuffer reply = ReplyBuffer.toRead(new WireBuffer(POINT_CHUNK_BYTES), budget, client);
-      return encode(reply, view.revision(), reads, snapshot, ReplyBuffer.REFUSAL);
+      ReplyBuffer reply = ReplyBuffer.forRead(new WireBuffer(POINT_CHUNK_BYTES), budget, client);
+      return encode(reply, view.revision(), reads, snapshot, ReplyBuffer.REJECTION);
     }
   }
 
   /**
    * Reads the key-values that are still missing from the response to an applied write. If the
    * reader queue is full, the budget is exhausted, the pin has expired or the data is gone, the
-   * client gets {@link ReplyBuffer#WRITTEN}, because the write itself remains applied.
+   * client gets {@link ReplyBuffer#WRITE_APPLIED}, because the write itself remains applied.
    *
    * @param outcome has deferred reads and their pin, which this method closes
    * @return the encoded response, which the caller owns
@@ -502,17 +504,17 @@ public final class RangeReader {
     DeferredReads reads = Check.present(outcome.deferred(), "the reply is complete already");
     PinRegistry.Pin pin = Check.present(outcome.pin(), "deferred reads without a pin");
     return readers
-        .submit(loop, () -> readPinned(reads, outcome.revision(), pin), ReplyBuffer.WRITTEN)
+        .submit(loop, () -> readPinned(reads, outcome.revision(), pin), ReplyBuffer.WRITE_APPLIED)
         .onComplete(done -> pin.close());
   }
 
   private ReplyBuffer readPinned(DeferredReads reads, long revision, PinRegistry.Pin pin) {
     try (Snapshot snapshot = pin.engine().snapshot()) {
-      ReplyBuffer reply = ReplyBuffer.toWrite(new WireBuffer(POINT_CHUNK_BYTES), budget);
-      encode(reply, revision, reads, snapshot, ReplyBuffer.WRITTEN);
+      ReplyBuffer reply = ReplyBuffer.forWrite(new WireBuffer(POINT_CHUNK_BYTES), budget);
+      encode(reply, revision, reads, snapshot, ReplyBuffer.WRITE_APPLIED);
       if (pin.broken()) {
         reply.close();
-        throw ReplyBuffer.WRITTEN.exception();
+        throw ReplyBuffer.WRITE_APPLIED.exception();
       }
       return reply;
     } catch (EngineException e) {
@@ -520,7 +522,7 @@ public final class RangeReader {
         throw e;
       }
       // The member has installed a Raft snapshot, and closed the engine that the write went to.
-      throw ReplyBuffer.WRITTEN.exception();
+      throw ReplyBuffer.WRITE_APPLIED.exception();
     }
   }
 
@@ -549,11 +551,11 @@ public final class RangeReader {
    * @return the range, which the caller must close
    */
   public Future<StreamedRange> stream(
-      RangeQuery query, long requestedRevision, View view, int chunkBytes, Holder client) {
-    WireError refusal =
-        RangeQuery.refuseRevision(requestedRevision, view.revision(), view.compactRevision());
-    if (refusal != null) {
-      return Future.failedFuture(refusal.exception());
+      RangeQuery query, long requestedRevision, View view, int chunkBytes, ClientIdentity client) {
+    WireError rejection =
+        RangeQuery.checkRevision(requestedRevision, view.revision(), view.compactRevision());
+    if (rejection != null) {
+      return Future.failedFuture(rejection.exception());
     }
     Request request = new Request(query, requestedRevision, view, Long.MAX_VALUE, client);
     long pinUntilNs = loop.nowNs() + StreamedRange.PIN_NS;

@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**
- * Runs reads that may wait for the disk, either on the threads of {@link Readers} or in the
+ * Runs reads that may wait for the disk, either on the threads of {@link ReaderThreads} or in the
  * simulator.
  */
 @FunctionalInterface

@@ -10,7 +10,7 @@ import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.machine.mvcc.RangeResult;
 import io.mooring.machine.mvcc.RangeSink;
 import java.nio.ByteBuffer;
@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An encoded response message on its way from a reader or service to the socket, together with its
- * memory reservation. A read's response is charged to its {@link Holder}. One sixteenth of the
- * account is set aside for write responses, so that reads cannot exhaust the memory that a write
- * needs for its response.
+ * memory reservation. A read's response is charged to its {@link ClientIdentity}. One sixteenth of
+ * the account is set aside for write responses, so that reads cannot exhaust the memory that a
+ * write needs for its response.
  *
  * <p>A large range is encoded incrementally, and {@link #reserve()} extends the reservation as the
  * response grows. Stored key-values are already encoded, so a {@code RangeResponse} simply
@@ -40,14 +40,14 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    * Rejects a read, or a write that has not been proposed yet, while the memory for responses is
    * exhausted.
    */
-  public static final WireError REFUSAL = MooringError.TOO_MANY_REPLY_BYTES.error();
+  public static final WireError REJECTION = MooringError.TOO_MANY_REPLY_BYTES.error();
 
   /**
    * The error for a write that was applied, but whose response did not fit or could not be read in
-   * time. Its text differs from {@link #REFUSAL}, because the client must not conclude that the
+   * time. Its text differs from {@link #REJECTION}, because the client must not conclude that the
    * write was rejected.
    */
-  public static final WireError WRITTEN =
+  public static final WireError WRITE_APPLIED =
       new TransportError(
           Code.RESOURCE_EXHAUSTED,
           "mooring: the write was applied, but its response is too large to return");
@@ -67,7 +67,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    * The client that the response is charged to. Null for the response to a write, which has already
    * been applied and may use the whole budget.
    */
-  private @Nullable Holder reader;
+  private @Nullable ClientIdentity client;
 
   private @Nullable Runnable onClose;
   private long reservedBytes;
@@ -76,11 +76,11 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   private ReplyBuffer(
       WireBuffer bytes,
       @Nullable MemoryAccount budget,
-      @Nullable Holder reader,
+      @Nullable ClientIdentity client,
       @Nullable Runnable onClose) {
     this.bytes = bytes;
     this.budget = budget;
-    this.reader = reader;
+    this.client = client;
     this.onClose = onClose;
   }
 
@@ -107,12 +107,12 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   }
 
   /** Takes ownership of a read's partially encoded response. Nothing is reserved yet. */
-  public static ReplyBuffer toRead(WireBuffer bytes, MemoryAccount budget, Holder reader) {
-    return new ReplyBuffer(bytes, budget, reader, null);
+  public static ReplyBuffer forRead(WireBuffer bytes, MemoryAccount budget, ClientIdentity client) {
+    return new ReplyBuffer(bytes, budget, client, null);
   }
 
   /** Takes ownership of a write's partially encoded response. Nothing is reserved yet. */
-  public static ReplyBuffer toWrite(WireBuffer bytes, MemoryAccount budget) {
+  public static ReplyBuffer forWrite(WireBuffer bytes, MemoryAccount budget) {
     return new ReplyBuffer(bytes, budget, null, null);
   }
 
@@ -145,7 +145,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   }
 
   /** Wraps the message as the only field of an enclosing message, without copying. */
-  void encloseInField(int number) {
+  void wrapInField(int number) {
     WireBuffer enclosing = new WireBuffer(16);
     enclosing.delimited(number, bytes.size());
     enclosing.take(bytes);
@@ -171,7 +171,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
       return true;
     }
     boolean reserved =
-        reader == null ? budget.tryAcquire(missingBytes) : tryAcquire(budget, reader, missingBytes);
+        client == null ? budget.tryAcquire(missingBytes) : tryAcquire(budget, client, missingBytes);
     if (reserved) {
       reservedBytes = totalBytes;
     }
@@ -187,8 +187,8 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
     if (budget != null
         && totalBytes > FREE_BYTES
         && budget.usedBytes() == 0
-        && budget.tryAcquireOrFirst(totalBytes)) {
-      reader = null; // may exceed the client's share, so charge the member
+        && budget.tryAcquireOrIfEmpty(totalBytes)) {
+      client = null; // may exceed the client's share, so charge the member
       reservedBytes = totalBytes;
       return true;
     }
@@ -196,10 +196,10 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   }
 
   /** Acquires memory for a read, and records a rejection if that fails. */
-  static boolean tryAcquire(MemoryAccount budget, Holder reader, long bytes) {
-    boolean acquired = reader.tryAcquireReply(budget, bytes, READS_FRACTION);
+  static boolean tryAcquire(MemoryAccount budget, ClientIdentity client, long bytes) {
+    boolean acquired = client.tryAcquireReply(budget, bytes, READS_FRACTION);
     if (!acquired) {
-      reader.refused(BackPressure.Reason.REPLIES);
+      client.recordRejection(BackPressure.Reason.REPLIES);
     }
     return acquired;
   }
@@ -209,7 +209,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    * rejected.
    */
   public void reserveAlways() {
-    Check.that(reader == null, "the reply to a read can be refused");
+    Check.that(client == null, "the reply to a read can be refused");
     long missingBytes = bytes.size() - reservedBytes;
     if (budget != null && bytes.size() > FREE_BYTES && missingBytes > 0) {
       budget.acquire(missingBytes);
@@ -235,7 +235,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    * connection may still read.
    */
   public void abandon() {
-    bytes.forget();
+    bytes.abandon();
     close();
   }
 
@@ -246,7 +246,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
     if (budget != null && reservedBytes > 0) {
       long returnedBytes = reservedBytes;
       reservedBytes = 0;
-      (reader == null ? Holder.MEMBER : reader).release(budget, returnedBytes);
+      (client == null ? ClientIdentity.MEMBER : client).release(budget, returnedBytes);
     }
     if (onClose != null) {
       Runnable action = onClose;

@@ -10,11 +10,11 @@ import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyValueCodec;
+import io.mooring.machine.mvcc.PartitionedSort;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.machine.mvcc.RangeResult;
 import io.mooring.machine.mvcc.RangeScan;
 import io.mooring.machine.mvcc.RangeSink;
-import io.mooring.machine.mvcc.SortedParts;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +59,7 @@ public final class StreamedRange implements AutoCloseable {
   private final HeaderWriter headers;
 
   /** Null for a range that needs no sorting. */
-  private final @Nullable SortedParts sorted;
+  private final @Nullable PartitionedSort sorted;
 
   /** The bytes of the response budget that a sorted range's current part holds between chunks. */
   private final AtomicLong heldBytes = new AtomicLong();
@@ -91,7 +91,7 @@ public final class StreamedRange implements AutoCloseable {
     this.nextKey = query.keys().from();
     this.sorted =
         query.sorted() && !query.countOnly()
-            ? new SortedParts(query, atRevision, SORTED_PART_BYTES)
+            ? new PartitionedSort(query, atRevision, SORTED_PART_BYTES)
             : null;
   }
 
@@ -110,7 +110,7 @@ public final class StreamedRange implements AutoCloseable {
     if (!pinned) {
       pin.close();
     }
-    ReplyBuffer reply = ReplyBuffer.toRead(new WireBuffer(FIRST_BYTES), budget, request.client());
+    ReplyBuffer reply = ReplyBuffer.forRead(new WireBuffer(FIRST_BYTES), budget, request.client());
     try (Snapshot snapshot = request.view().engine().snapshot()) {
       boolean compacted = snapshot.state().compactRevision() > atRevision;
       if (compacted && (!pinned || pin.broken())) {
@@ -141,7 +141,7 @@ public final class StreamedRange implements AutoCloseable {
   public void close() {
     pin.close();
     closed = true;
-    hold(0);
+    replaceReservation(0);
   }
 
   private Chunk read(Snapshot snapshot, ReplyBuffer reply) {
@@ -153,10 +153,10 @@ public final class StreamedRange implements AutoCloseable {
         : readPage(snapshot, reply);
   }
 
-  private Chunk readSorted(SortedParts parts, Snapshot snapshot, ReplyBuffer reply) {
+  private Chunk readSorted(PartitionedSort parts, Snapshot snapshot, ReplyBuffer reply) {
     RangeResult result = parts.next(snapshot, chunkBytes, reply);
-    if (!hold(result == null ? parts.heldBytes() : 0)) {
-      throw ReplyBuffer.REFUSAL.exception();
+    if (!replaceReservation(result == null ? parts.heldBytes() : 0)) {
+      throw ReplyBuffer.REJECTION.exception();
     }
     return result == null ? chunk(reply, false) : lastChunk(reply, result);
   }
@@ -167,7 +167,7 @@ public final class StreamedRange implements AutoCloseable {
    *
    * @return false if the budget is insufficient
    */
-  private boolean hold(long bytes) {
+  private boolean replaceReservation(long bytes) {
     request.client().release(budget, heldBytes.getAndSet(0));
     if (bytes == 0 || !ReplyBuffer.tryAcquire(budget, request.client(), bytes)) {
       return bytes == 0;
@@ -207,7 +207,7 @@ public final class StreamedRange implements AutoCloseable {
 
   private static void reserve(ReplyBuffer reply) {
     if (!reply.reserve()) {
-      throw ReplyBuffer.REFUSAL.exception();
+      throw ReplyBuffer.REJECTION.exception();
     }
   }
 
@@ -232,7 +232,7 @@ public final class StreamedRange implements AutoCloseable {
 
   private static Chunk chunk(ReplyBuffer reply, boolean last) {
     reserve(reply);
-    reply.encloseInField(RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER);
+    reply.wrapInField(RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER);
     return new Chunk(reply, last);
   }
 

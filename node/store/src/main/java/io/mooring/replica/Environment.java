@@ -1,11 +1,11 @@
 package io.mooring.replica;
 
 import io.mooring.admission.ClusterCapacity;
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
-import io.mooring.base.Dangers;
+import io.mooring.base.HealthWarnings;
 import io.mooring.base.MemoryLedger;
 import io.mooring.damage.StateComparison;
 import io.mooring.eventloop.Clock;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * The threads, clock, memory and storage that a replica runs on, either real or simulated.
  *
  * @param comparisonRecords persists what the state comparison must remember across a restart
- * @param dangers receives health warnings
+ * @param warnings receives health warnings
  * @param fatal stops the member when one of its components fails
  */
 public record Environment(
@@ -34,15 +34,15 @@ public record Environment(
     Clock clock,
     Memory memory,
     Storage storage,
-    StateComparison.Store comparisonRecords,
-    Dangers dangers,
+    StateComparison.StoreMetadata comparisonRecords,
+    HealthWarnings warnings,
     FatalHandler fatal) {
 
   /**
    * The purpose of a loop that no verticle owns. Tasks may block on all of them except {@link
    * #PEER}.
    */
-  public enum Role {
+  public enum LoopRole {
     /** Writes and syncs the log. */
     LOG,
     /** Preallocates log segments and measures the disks. */
@@ -65,12 +65,12 @@ public record Environment(
    * @param rangeReaders reads the ranges of outgoing Raft snapshots; never rejects a task
    */
   public record Threads(
-      Function<Role, Loop> loops,
+      Function<LoopRole, Loop> loops,
       Executor prefetch,
       Executor rangeReaders,
       ReaderPool.Reporting readers) {
 
-    Loop loop(Role role) {
+    Loop loop(LoopRole role) {
       return loops.apply(role);
     }
   }
@@ -125,9 +125,9 @@ public record Environment(
     EngineListener successorListener();
 
     /** The disk that holds the engine. Blocks. */
-    DiskSpace.Disk engineDisk();
+    DiskSpaceMonitor.Disk engineDisk();
 
     /** The disk that holds the log. Blocks. */
-    DiskSpace.Disk logDisk();
+    DiskSpaceMonitor.Disk logDisk();
   }
 }

@@ -21,21 +21,21 @@ import java.util.concurrent.TimeUnit;
  */
 final class FirstElection {
 
-  private static final long SHORTEST_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long MIN_RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
   /** The retry delay is the time since startup divided by this. */
-  private static final int PAUSE_PART = 16;
+  private static final int RETRY_DELAY_DIVISOR = 16;
 
   private final RaftDriver raft;
   private final Loop loop;
-  private final List<Member> founders;
+  private final List<Member> initialMembers;
   private final long startedNs;
   private long campaignLeftNs;
 
-  private FirstElection(RaftDriver raft, Loop loop, List<Member> founders, long timeoutNs) {
+  private FirstElection(RaftDriver raft, Loop loop, List<Member> initialMembers, long timeoutNs) {
     this.raft = raft;
     this.loop = loop;
-    this.founders = founders;
+    this.initialMembers = initialMembers;
     this.startedNs = loop.nowNs();
     this.campaignLeftNs = timeoutNs;
   }
@@ -44,11 +44,13 @@ final class FirstElection {
    * Starts campaigning if this is the initial member with the lowest ID. Any thread, once Raft has
    * started.
    */
-  static void hasten(RaftDriver raft, Loop loop, List<Member> founders, ReplicaConfig config) {
-    if (founders.size() > 1
-        && founders.get(0).getID() == config.memberId()
+  static void campaignEarly(
+      RaftDriver raft, Loop loop, List<Member> initialMembers, ReplicaConfig config) {
+    if (initialMembers.size() > 1
+        && initialMembers.get(0).getID() == config.memberId()
         && config.driver().core().preVote()) {
-      loop.execute(new FirstElection(raft, loop, founders, config.electionTimeoutNs())::attempt);
+      loop.execute(
+          new FirstElection(raft, loop, initialMembers, config.electionTimeoutNs())::attempt);
     }
   }
 
@@ -56,13 +58,13 @@ final class FirstElection {
     if (raft.status().term() > InitialEntries.FIRST_TERM || campaignLeftNs <= 0) {
       return;
     }
-    long pauseNs = Math.max(SHORTEST_PAUSE_NS, (loop.nowNs() - startedNs) / PAUSE_PART);
+    long pauseNs = Math.max(MIN_RETRY_DELAY_NS, (loop.nowNs() - startedNs) / RETRY_DELAY_DIVISOR);
     long connected =
-        founders.stream()
+        initialMembers.stream()
             .skip(1)
             .filter(other -> raft.links().connectedNs(other.getID()) >= 0)
             .count();
-    if (1 + connected > founders.size() / 2) {
+    if (1 + connected > initialMembers.size() / 2) {
       raft.campaignIn(InitialEntries.FIRST_TERM);
       campaignLeftNs -= pauseNs;
     }

@@ -13,7 +13,7 @@ import io.mooring.snapshot.SnapshotService;
 import java.util.List;
 
 /** The network between a replica and the other members. */
-public interface Peers extends RaftTransport, SnapshotService.Carrier, StateComparison.Calls {
+public interface Peers extends RaftTransport, SnapshotService.Carrier, StateComparison.CompareRpcs {
 
   /**
    * Sets the receivers for messages and snapshots from other members. Called once, before Raft
@@ -25,7 +25,7 @@ public interface Peers extends RaftTransport, SnapshotService.Carrier, StateComp
    * Updates the peer connections to match a view's members. Called on the apply thread after each
    * commit.
    */
-  void follow(View view);
+  void updateMembers(View view);
 
   /**
    * Sends the store to a corrupt member, and returns whether the transfer is under way. Called on

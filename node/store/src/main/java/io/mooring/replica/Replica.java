@@ -1,11 +1,11 @@
 package io.mooring.replica;
 
 import io.mooring.admission.Admission;
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.apply.ApplyDriver;
-import io.mooring.background.SampleFile;
+import io.mooring.background.CompactionSampleFile;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.damage.RepairService;
@@ -13,11 +13,11 @@ import io.mooring.damage.StateComparison;
 import io.mooring.eventloop.Loop;
 import io.mooring.log.LogWriter;
 import io.mooring.machine.View;
-import io.mooring.outage.Outages;
+import io.mooring.outage.OutageHistory;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.Recovery;
-import io.mooring.replica.Environment.Role;
+import io.mooring.replica.Environment.LoopRole;
 import io.mooring.snapshot.SnapshotService;
 import io.mooring.verify.Scrubber;
 import io.vertx.core.Future;
@@ -44,7 +44,7 @@ public final class Replica {
   private final Admission.Shared admission;
   private final StateComparison comparison;
   private final RepairService repairs;
-  private final Outages outages;
+  private final OutageHistory outages;
 
   /**
    * One step of the shutdown.
@@ -63,18 +63,18 @@ public final class Replica {
     Environment.Threads threads = environment.threads();
     Environment.Storage storage = environment.storage();
     MemoryLedger ledger = environment.memory().ledger();
-    DiskSpace disk = restored.disk;
+    DiskSpaceMonitor disk = restored.disk;
 
     snapshots =
         new SnapshotService(
-            threads.loop(Role.TRANSFER),
+            threads.loop(LoopRole.TRANSFER),
             restored.apply(),
-            new SnapshotService.Sending(
+            new SnapshotService.SendSettings(
                 threads.rangeReaders(),
                 config.snapshotBytesPerSecond(),
                 ledger.account(MemoryUse.SNAPSHOT_READ_AHEAD),
                 this::admitsSnapshot),
-            new SnapshotService.Loading(
+            new SnapshotService.LoadSettings(
                 storage.engineDirectories(),
                 storage::openEngine,
                 storage.successorListener(),
@@ -83,7 +83,7 @@ public final class Replica {
             restored.scrubber::verifySoon,
             peers);
 
-    LogWriter log = new LogWriter(raftLoop, threads.loop(Role.LOG), storage.log(), disk::isLow);
+    LogWriter log = new LogWriter(raftLoop, threads.loop(LoopRole.LOG), storage.log(), disk::isLow);
     raft =
         new RaftDriver(
             config.driver(),
@@ -105,7 +105,7 @@ public final class Replica {
             ledger.account(MemoryUse.TRANSACTIONS),
             disk::isFull);
 
-    Loop peerLoop = threads.loop(Role.PEER);
+    Loop peerLoop = threads.loop(LoopRole.PEER);
     comparison =
         new StateComparison(
             peerLoop,
@@ -114,20 +114,20 @@ public final class Replica {
             peers,
             environment.comparisonRecords(),
             () -> restored.scrubber.verifyNow(peerLoop),
-            this::markedMembers,
+            this::corruptMembers,
             environment.fatal());
     repairs =
         new RepairService(
             peerLoop,
             raft,
             peers.links(raft),
-            comparison::isDisputed,
+            comparison::hasMismatch,
             index -> raft.appliedTerm(peerLoop, index),
             memberId -> peers.sendForRepair(memberId, snapshots.source()));
     // After a pause of this length, the other members also consider this one unresponsive.
     long minPauseNs = 2 * config.electionTimeoutNs();
     outages =
-        new Outages(
+        new OutageHistory(
             environment.clock(),
             raft,
             raft.links(),
@@ -137,19 +137,19 @@ public final class Replica {
   }
 
   private boolean admitsSnapshot(long memberId) {
-    return comparison.admitsSnapshot(memberId);
+    return comparison.maySendSnapshot(memberId);
   }
 
   /**
    * Starts the components that run alongside Raft. Call it once Raft has started.
    *
-   * @param founders the initial members in ID order if this startup bootstraps the cluster, and
-   *     otherwise empty
+   * @param initialMembers the initial members in ID order if this startup bootstraps the cluster,
+   *     and otherwise empty
    */
-  public void start(List<Member> founders) {
+  public void start(List<Member> initialMembers) {
     restored.environment.threads().readers().reportFailuresTo(restored.scrubber::readFailed);
     apply().start();
-    FirstElection.hasten(raft, raftLoop, founders, config);
+    FirstElection.campaignEarly(raft, raftLoop, initialMembers, config);
   }
 
   /**
@@ -159,14 +159,15 @@ public final class Replica {
    * @param removed called once, on {@code leaseLoop}, when this member has been removed from the
    *     cluster
    */
-  public ReplicaTasks tasks(Loop leaseLoop, @Nullable SampleFile samples, Runnable removed) {
+  public ReplicaTasks tasks(
+      Loop leaseLoop, @Nullable CompactionSampleFile samples, Runnable removed) {
     return new ReplicaTasks(restored, this, leaseLoop, samples, removed);
   }
 
   /** Receives the view after each commit, on the apply thread. */
   void applied(View view) {
     raft.applied(view);
-    peers.follow(view);
+    peers.updateMembers(view);
   }
 
   /**
@@ -177,7 +178,7 @@ public final class Replica {
    * @return the new leader, or empty if this member is not the leader or is connected to no other
    *     voter
    */
-  public Future<Optional<Long>> handOver(Loop caller) {
+  public Future<Optional<Long>> transferLeadership(Loop caller) {
     long memberId = config.memberId();
     MemberLinks links = raft.links();
     Optional<Long> successor =
@@ -209,8 +210,8 @@ public final class Replica {
   }
 
   /** Returns the other members that have reported corruption. */
-  public Set<Long> markedMembers() {
-    return repairs.damagedMembers().keySet();
+  public Set<Long> corruptMembers() {
+    return repairs.corruptMembers().keySet();
   }
 
   public RaftDriver raft() {
@@ -234,7 +235,7 @@ public final class Replica {
     return config.quota();
   }
 
-  public DiskSpace disk() {
+  public DiskSpaceMonitor disk() {
     return restored.disk;
   }
 
@@ -251,7 +252,7 @@ public final class Replica {
   }
 
   /** The recent outages. The record stays empty unless the expiry guard is enabled. */
-  public Outages outages() {
+  public OutageHistory outages() {
     return outages;
   }
 }

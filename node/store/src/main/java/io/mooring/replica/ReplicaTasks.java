@@ -2,22 +2,22 @@ package io.mooring.replica;
 
 import io.mooring.admission.Admission;
 import io.mooring.admission.ClusterCapacity;
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.admission.SpaceAlarms;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.background.AutoCompaction;
+import io.mooring.background.CompactionSampleFile;
+import io.mooring.background.DiskSpaceReclaimer;
+import io.mooring.background.HistoryAge;
 import io.mooring.background.HistoryBudget;
-import io.mooring.background.HistoryFigures;
-import io.mooring.background.HistoryReach;
+import io.mooring.background.HistoryStats;
 import io.mooring.background.PinExpiry;
-import io.mooring.background.RemovalWatch;
-import io.mooring.background.SampleFile;
-import io.mooring.background.SpaceRelease;
+import io.mooring.background.RemovalDetector;
 import io.mooring.damage.StateComparison;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
-import io.mooring.lease.GuardSettings;
+import io.mooring.lease.ExpiryGuardSettings;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseKeys;
 import io.mooring.lease.LeaseVerticle;
@@ -34,15 +34,15 @@ import org.jspecify.annotations.Nullable;
  * The last stage of a replica: its periodic background tasks, nearly all of which run on one loop.
  *
  * <pre>
- *   always          {@link DiskSpace}         monitors free space, on a thread that may block
- *   while serving   {@link LeaseExpiry}       leader: expires and renews leases
- *                   {@link AutoCompaction}    leader: compacts old revisions
- *                   {@link HistoryReach}      tracks how far back the history goes
- *                   {@link SpaceRelease}      reclaims compacted history when disk is low
- *                   {@link SpaceAlarms}       raises and clears the NOSPACE alarm
- *                   {@link PinExpiry}         cancels reads that pin old revisions too long
- *                   {@link RemovalWatch}      detects that this member has been removed
- *                   {@link StateComparison}   compares state with other members (peer loop)
+ *   always         {@link DiskSpaceMonitor}    monitors free space, on a thread that may block
+ *   while serving  {@link LeaseExpiry}         leader: expires and renews leases
+ *                  {@link AutoCompaction}      leader: compacts old revisions
+ *                  {@link HistoryAge}          tracks how far back the history goes
+ *                  {@link DiskSpaceReclaimer}  reclaims compacted history when disk is low
+ *                  {@link SpaceAlarms}         raises and clears the NOSPACE alarm
+ *                  {@link PinExpiry}           cancels reads that pin old revisions too long
+ *                  {@link RemovalDetector}     detects that this member has been removed
+ *                  {@link StateComparison}     compares state with other members (peer loop)
  * </pre>
  */
 public final class ReplicaTasks implements LeaseVerticle.Tasks {
@@ -54,14 +54,14 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
   private final ReaderPool readers;
   private final LeaseExpiry leases;
   private final AutoCompaction compaction;
-  private final HistoryFigures history;
+  private final HistoryStats history;
   private final List<Task> whileServing = new ArrayList<>();
 
   ReplicaTasks(
       RestoredReplica restored,
       Replica replica,
       Loop loop,
-      @Nullable SampleFile samples,
+      @Nullable CompactionSampleFile samples,
       Runnable removed) {
     this.replica = replica;
     this.loop = loop;
@@ -72,7 +72,7 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
     ClusterCapacity capacity = restored.capacity();
     RaftDriver raft = replica.raft();
     ApplyDriver apply = replica.apply();
-    DiskSpace disk = replica.disk();
+    DiskSpaceMonitor disk = replica.disk();
     Admission admission = new Admission(replica.admission(), 0);
 
     leases =
@@ -81,7 +81,7 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
     whileServing.add(new Task(leases::start, leases::stop));
 
     ReplicaConfig.Retention retention = config.retention();
-    HistoryReach reach = new HistoryReach(loop, clock, raft::view, restored.environment.dangers());
+    HistoryAge reach = new HistoryAge(loop, clock, raft::view, restored.environment.warnings());
     HistoryBudget budget =
         new HistoryBudget(
             loop, readers, raft::view, capacity::storeLimit, apply.meter().putBytes::sum);
@@ -96,14 +96,14 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
       compaction.savingTo(samples);
     }
     if (retention.bySpace()) {
-      compaction.within(budget);
-      pins.withinSpace(() -> raft.view().compactRevision(), capacity::ownRoomBytes);
-      SpaceRelease release =
-          new SpaceRelease(loop, readers, raft::view, disk::spareBytes, disk::freeBytes);
+      compaction.withBudget(budget);
+      pins.withSpaceLimit(() -> raft.view().compactRevision(), capacity::ownHeadroomBytes);
+      DiskSpaceReclaimer release =
+          new DiskSpaceReclaimer(loop, readers, raft::view, disk::spareBytes, disk::freeBytes);
       whileServing.add(new Task(release::start, release::stop));
     }
     history =
-        new HistoryFigures(
+        new HistoryStats(
             retention.bySpace(),
             reach::seconds,
             budget::historyShare,
@@ -123,15 +123,15 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
             () -> quota.usedBytes(apply.view()),
             disk::isFull,
             replica.snapshots()::isReplacingState);
-    RemovalWatch removal =
-        new RemovalWatch(loop, raft, memberId, config.electionTimeoutNs(), removed);
+    RemovalDetector removal =
+        new RemovalDetector(loop, raft, memberId, config.electionTimeoutNs(), removed);
     whileServing.add(new Task(alarms::start, alarms::stop));
     whileServing.add(new Task(removal::start, removal::stop));
     whileServing.add(new Task(replica.comparison()::start, replica.comparison()::stop));
   }
 
   /**
-   * Enables the expiry guard; see {@link GuardSettings} for the limits. Must be called before
+   * Enables the expiry guard; see {@link ExpiryGuardSettings} for the limits. Must be called before
    * {@link #serve}.
    */
   public void enableGuard(
@@ -140,7 +140,7 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
       List<GuardedPrefix> prefixes,
       LeaseKeysReader.KindOfKey kindOfKey) {
     LeaseKeys keys = new LeaseKeysReader(loop, readers, replica.raft()::view, prefixes, kindOfKey);
-    leases.enableGuard(new GuardSettings(percent, minLeases, keys, replica.outages()));
+    leases.enableGuard(new ExpiryGuardSettings(percent, minLeases, keys, replica.outages()));
   }
 
   @Override
@@ -168,14 +168,14 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
    *     been applied
    */
   public Future<Boolean> settled(Loop caller) {
-    return leases.settled(caller).compose(leads -> compaction.settled(caller).map(leads));
+    return leases.settled(caller).compose(leads -> compaction.runDueCheck(caller).map(leads));
   }
 
   public LeaseExpiry leases() {
     return leases;
   }
 
-  public HistoryFigures history() {
+  public HistoryStats history() {
     return history;
   }
 }

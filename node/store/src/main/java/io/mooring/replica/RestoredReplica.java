@@ -1,7 +1,7 @@
 package io.mooring.replica;
 
 import io.mooring.admission.ClusterCapacity;
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.api.storage.EngineStats;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.largedelete.LargeDeleteDriver;
@@ -11,7 +11,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.Membership;
 import io.mooring.machine.View;
 import io.mooring.raft.AppliedListener;
-import io.mooring.replica.Environment.Role;
+import io.mooring.replica.Environment.LoopRole;
 import io.mooring.verify.Scrubber;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +23,7 @@ public final class RestoredReplica {
   final Environment environment;
   final ReplicaConfig config;
   final Scrubber scrubber;
-  final DiskSpace disk;
+  final DiskSpaceMonitor disk;
   private final ApplyDriver apply;
   private final ClusterCapacity capacity;
 
@@ -42,7 +42,7 @@ public final class RestoredReplica {
     Environment.Memory memory = environment.memory();
     LargeDeleteDriver.Config largeDeletes =
         new LargeDeleteDriver.Config(
-            threads.loop(Role.DELETE),
+            threads.loop(LoopRole.DELETE),
             config.largeDeleteKeys(),
             memory.ledger().account(MemoryUse.DELETE_PREVIEW));
     apply =
@@ -52,7 +52,7 @@ public final class RestoredReplica {
                 memory.ledger().account(MemoryUse.PREVIOUS_VALUES),
                 threads.prefetch(),
                 largeDeletes),
-            threads.loop(Role.APPLY),
+            threads.loop(LoopRole.APPLY),
             storage.engine(),
             storage.pins(),
             new ApplyProgress(),
@@ -64,10 +64,12 @@ public final class RestoredReplica {
             memory.unlentRevisionBytes(),
             config.quota(),
             apply::view);
-    disk = new DiskSpace(threads.loop(Role.FILES), new Disks(), capacity, config.maxRequestBytes());
+    disk =
+        new DiskSpaceMonitor(
+            threads.loop(LoopRole.FILES), new Disks(), capacity, config.maxRequestBytes());
     scrubber =
         new Scrubber(
-            threads.loop(Role.VERIFY),
+            threads.loop(LoopRole.VERIFY),
             () -> apply.view().engine(),
             storage.pins(),
             environment.clock()::unixMs,
@@ -116,14 +118,14 @@ public final class RestoredReplica {
     }
   }
 
-  private final class Disks implements DiskSpace.Storage {
+  private final class Disks implements DiskSpaceMonitor.Storage {
     @Override
-    public DiskSpace.Disk engineDisk() {
+    public DiskSpaceMonitor.Disk engineDisk() {
       return environment.storage().engineDisk();
     }
 
     @Override
-    public DiskSpace.Disk logDisk() {
+    public DiskSpaceMonitor.Disk logDisk() {
       return environment.storage().logDisk();
     }
 
@@ -138,7 +140,7 @@ public final class RestoredReplica {
     }
 
     @Override
-    public boolean logLacksSpace() {
+    public boolean isLogOutOfSpace() {
       return environment.storage().log().meter().lacksSpace();
     }
 

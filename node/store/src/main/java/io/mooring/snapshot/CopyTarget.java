@@ -6,7 +6,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.TableCursor;
 import io.mooring.api.storage.WriteBatch;
-import io.mooring.verify.StoreDamage;
+import io.mooring.verify.StoreCorruption;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +59,7 @@ final class CopyTarget {
    * Copies the rest of the source's state and commits it. The engine must already have all of the
    * source's changes.
    */
-  void complete(Snapshot source) {
+  void copyRemainingState(Snapshot source) {
     EngineState state = source.state();
     try (Snapshot own = engine.snapshot()) {
       for (Table table : Table.values()) {
@@ -75,7 +75,8 @@ final class CopyTarget {
                 state.compactRevision())
             .keyCount();
     if (keyCount != state.keyCount()) {
-      throw StoreDamage.found("its copy has " + keyCount + " keys, expected " + state.keyCount());
+      throw StoreCorruption.exception(
+          "its copy has " + keyCount + " keys, expected " + state.keyCount());
     }
   }
 

@@ -26,21 +26,21 @@ public interface EngineDirectories {
    *
    * @param last the last log entry included in the engine's state
    */
-  void announce(EntryId last) throws IOException;
+  void markComplete(EntryId last) throws IOException;
 
   /**
    * Records that the next engine is a complete and durable copy of the live one. After a restart,
    * the member uses it unconditionally.
    */
-  default void announceCopy() throws IOException {
+  default void markCopyComplete() throws IOException {
     throw new IOException("these directories take no copy of the live engine");
   }
 
   /**
-   * Makes the engine recorded by {@link #announce} or {@link #announceCopy} the live one. The
-   * switch is durable when this method returns.
+   * Makes the engine recorded by {@link #markComplete} or {@link #markCopyComplete} the live one.
+   * The switch is durable when this method returns.
    */
-  void adopt() throws IOException;
+  void switchToNext() throws IOException;
 
   /** Deletes a directory and its contents. */
   void remove(Path directory) throws IOException;

@@ -10,7 +10,7 @@ import io.mooring.peer.SnapshotSink;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.SnapshotMetadata;
-import io.mooring.verify.StoreDamage;
+import io.mooring.verify.StoreCorruption;
 import io.mooring.verify.StoreVerifier;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -85,7 +85,7 @@ final class IncomingSnapshot implements SnapshotSink {
   }
 
   @Override
-  public @Nullable Arriving begin(Loop caller, Header header) {
+  public @Nullable Incoming begin(Loop caller, Header header) {
     offeredIndex = header.snapshot().metadata().last().index();
     Stream before = current;
     // The sender may notice a broken stream first, so the previous stream may not be suspended yet.
@@ -144,7 +144,7 @@ final class IncomingSnapshot implements SnapshotSink {
   }
 
   /** One stream of a snapshot. Confined to the peer event loop. */
-  private final class Stream implements Arriving {
+  private final class Stream implements Incoming {
     private final Loop caller;
     private final Load load;
     private long nextChunk;
@@ -184,7 +184,8 @@ final class IncomingSnapshot implements SnapshotSink {
         load.delete();
         // Drop the cause, because corruption in the received data says nothing about the live
         // store.
-        promise.tryFail(StoreDamage.proofIn(e) == null ? e : new IOException(e.getMessage()));
+        promise.tryFail(
+            StoreCorruption.findInCauses(e) == null ? e : new IOException(e.getMessage()));
       }
     }
 
@@ -266,7 +267,7 @@ final class IncomingSnapshot implements SnapshotSink {
           load(chunk);
         } catch (EngineException e) {
           if (e.kind() == EngineException.Kind.FULL) {
-            throw space.exhausted(e.getMessage());
+            throw space.diskExhausted(e.getMessage());
           }
           throw e;
         }
@@ -288,8 +289,8 @@ final class IncomingSnapshot implements SnapshotSink {
 
     private TransferReader open() throws IOException {
       startedNs = work.nowNs();
-      space.admit(header.leastBytes());
-      standby = engines.open(header.leastBytes());
+      space.admit(header.minBytes());
+      standby = engines.open(header.minBytes());
       loading = this;
       reader = TransferReader.into(standby.engine());
       return reader;

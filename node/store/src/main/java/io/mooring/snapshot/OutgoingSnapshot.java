@@ -57,7 +57,7 @@ final class OutgoingSnapshot implements SnapshotSource {
   private final Executor readers;
   private final ApplyDriver apply;
   private final long bytesPerSecond;
-  private final Runnable onRefusal;
+  private final Runnable onRejection;
   private final MemoryAccount readAhead;
 
   /** When the rate limit allows the next chunk of any transfer. Confined to the transfer loop. */
@@ -69,23 +69,23 @@ final class OutgoingSnapshot implements SnapshotSource {
       ApplyDriver apply,
       long bytesPerSecond,
       MemoryAccount readAhead,
-      Runnable onRefusal) {
+      Runnable onRejection) {
     this.work = work;
     this.readers = readers;
     this.apply = apply;
     this.bytesPerSecond = bytesPerSecond;
     this.readAhead = readAhead;
-    this.onRefusal = onRefusal;
+    this.onRejection = onRejection;
     this.nextChunkNs = work.nowNs();
   }
 
   @Override
-  public void refused() {
-    onRefusal.run();
+  public void rejected() {
+    onRejection.run();
   }
 
   /** Charges a chunk to the rate limit, and returns how long it must wait. */
-  private long delayNs(int chunkBytes) {
+  private long chargeRateLimit(int chunkBytes) {
     long nowNs = work.nowNs();
     long waitNs = Math.max(-BURST_NS, nextChunkNs - nowNs);
     long costNs =
@@ -95,20 +95,20 @@ final class OutgoingSnapshot implements SnapshotSource {
   }
 
   @Override
-  public Future<Opened> open(Loop caller) {
-    Promise<Opened> promise = caller.promise();
+  public Future<Outgoing> open(Loop caller) {
+    Promise<Outgoing> promise = caller.promise();
     freeze(caller, promise);
     return promise.future();
   }
 
-  private void freeze(Loop caller, Promise<Opened> promise) {
+  private void freeze(Loop caller, Promise<Outgoing> promise) {
     apply
-        .freeze(work)
+        .takeSnapshot(work)
         .onFailure(promise::tryFail)
         .onSuccess(frozen -> pin(caller, frozen, promise));
   }
 
-  private void pin(Loop caller, ViewSnapshot frozen, Promise<Opened> promise) {
+  private void pin(Loop caller, ViewSnapshot frozen, Promise<Outgoing> promise) {
     View view = frozen.view();
     if (view.membership().voters().isEmpty()) {
       frozen.close();
@@ -126,7 +126,7 @@ final class OutgoingSnapshot implements SnapshotSource {
   }
 
   /** One transfer. Its mutable fields are confined to the transfer loop. */
-  private final class Reader implements Opened {
+  private final class Reader implements Outgoing {
     private final SnapshotMetadata metadata;
     private final long leastBytes;
     private final Loop caller;
@@ -160,7 +160,7 @@ final class OutgoingSnapshot implements SnapshotSource {
     }
 
     @Override
-    public long leastBytes() {
+    public long minBytes() {
       return leastBytes;
     }
 
@@ -198,7 +198,7 @@ final class OutgoingSnapshot implements SnapshotSource {
     }
 
     private void deliver(byte @Nullable [] chunk, Promise<byte @Nullable []> promise) {
-      long delayNs = chunk == null ? 0 : delayNs(chunk.length);
+      long delayNs = chunk == null ? 0 : chargeRateLimit(chunk.length);
       if (delayNs > 0) {
         work.timer(delayNs, () -> promise.tryComplete(chunk));
       } else {
@@ -223,7 +223,7 @@ final class OutgoingSnapshot implements SnapshotSource {
     private void release() {
       if (!closed) {
         closed = true;
-        ranges.end(new CancellationException(RELEASED));
+        ranges.stop(new CancellationException(RELEASED));
       }
     }
   }

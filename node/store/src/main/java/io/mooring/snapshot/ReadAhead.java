@@ -46,14 +46,14 @@ final class ReadAhead {
 
   private final MemoryAccount memory;
 
-  private final ArrayDeque<RecordRange> notBegun;
-  private final ArrayDeque<Reading> begun = new ArrayDeque<>();
-  private @Nullable Promise<@Nullable RecordBuffer> wanted;
+  private final ArrayDeque<RecordRange> pending;
+  private final ArrayDeque<RangeRead> started = new ArrayDeque<>();
+  private @Nullable Promise<@Nullable RecordBuffer> pendingRequest;
 
   private int readsInFlight;
 
   /** Why delivery has stopped, or null while it continues. */
-  private @Nullable Throwable ended;
+  private @Nullable Throwable stopReason;
 
   /**
    * Splits a state into ranges. Reading starts with the first call to {@link #next}.
@@ -69,41 +69,41 @@ final class ReadAhead {
     this.readers = readers;
     this.pin = new MovingPin(pin);
     this.memory = memory;
-    this.notBegun = new ArrayDeque<>(RecordRange.all(state, RANGE_BYTES));
-    begun.add(new Reading(notBegun.remove(), state));
+    this.pending = new ArrayDeque<>(RecordRange.all(state, RANGE_BYTES));
+    started.add(new RangeRead(pending.remove(), state));
   }
 
   /**
    * Returns the records for the next chunk. Must not be called until the previous call has
    * completed.
    *
-   * @return null after the last records; fails after an engine error or a call to {@link #end}
+   * @return null after the last records; fails after an engine error or a call to {@link #stop}
    */
   Future<@Nullable RecordBuffer> next() {
-    if (ended != null) {
-      return Future.failedFuture(ended);
+    if (stopReason != null) {
+      return Future.failedFuture(stopReason);
     }
     Promise<@Nullable RecordBuffer> promise = work.promise();
-    wanted = promise;
-    long neededRevision = begun.isEmpty() ? 0 : begun.element().range.oldestRevision();
+    pendingRequest = promise;
+    long neededRevision = started.isEmpty() ? 0 : started.element().range.oldestRevision();
     pin.advance(neededRevision, work.nowNs() + OutgoingSnapshot.PIN_NS);
     advance();
     return promise.future();
   }
 
   /** Stops reading. A read in progress releases its resources when it finishes. */
-  void end(Throwable reason) {
-    if (ended != null) {
+  void stop(Throwable reason) {
+    if (stopReason != null) {
       return;
     }
-    ended = reason;
-    begun.forEach(Reading::release);
-    begun.forEach(reading -> reading.count(-reading.waitingBytes));
-    begun.clear();
-    notBegun.clear();
+    stopReason = reason;
+    started.forEach(RangeRead::release);
+    started.forEach(reading -> reading.account(-reading.waitingBytes));
+    started.clear();
+    pending.clear();
     unpinIfIdle();
-    if (wanted != null) {
-      wanted.tryFail(reason);
+    if (pendingRequest != null) {
+      pendingRequest.tryFail(reason);
     }
   }
 
@@ -112,29 +112,29 @@ final class ReadAhead {
    * revisions.
    */
   private void unpinIfIdle() {
-    if (ended != null && readsInFlight == 0) {
+    if (stopReason != null && readsInFlight == 0) {
       pin.close();
     }
   }
 
   private void advance() {
-    while (!begun.isEmpty() && begun.element().isDelivered()) {
-      begun.remove();
+    while (!started.isEmpty() && started.element().isDelivered()) {
+      started.remove();
     }
-    while (begun.size() < SnapshotService.PARALLEL_RANGES && !notBegun.isEmpty()) {
-      begun.add(new Reading(notBegun.remove(), null));
+    while (started.size() < SnapshotService.PARALLEL_RANGES && !pending.isEmpty()) {
+      started.add(new RangeRead(pending.remove(), null));
     }
-    Promise<@Nullable RecordBuffer> promise = wanted;
-    RecordBuffer records = promise == null || begun.isEmpty() ? null : begun.element().take();
-    begun.forEach(Reading::readOn);
-    if (promise != null && (records != null || begun.isEmpty())) {
-      wanted = null;
+    Promise<@Nullable RecordBuffer> promise = pendingRequest;
+    RecordBuffer records = promise == null || started.isEmpty() ? null : started.element().take();
+    started.forEach(RangeRead::scheduleRead);
+    if (promise != null && (records != null || started.isEmpty())) {
+      pendingRequest = null;
       promise.complete(records);
     }
   }
 
   /** A range that has been started but not fully delivered. */
-  private final class Reading {
+  private final class RangeRead {
     private final RecordRange range;
     private final ArrayDeque<RecordBuffer> waiting = new ArrayDeque<>();
     private long waitingBytes;
@@ -143,16 +143,16 @@ final class ReadAhead {
      * For the first range, the original snapshot, which it needs until it has been read. Otherwise
      * null.
      */
-    private @Nullable Snapshot own;
+    private @Nullable Snapshot ownedSnapshot;
 
     /** Whether a reader thread is using the range and its snapshot. */
     private boolean inFlight;
 
     private boolean complete;
 
-    Reading(RecordRange range, @Nullable Snapshot own) {
+    RangeRead(RecordRange range, @Nullable Snapshot ownedSnapshot) {
       this.range = range;
-      this.own = own;
+      this.ownedSnapshot = ownedSnapshot;
     }
 
     boolean isDelivered() {
@@ -161,11 +161,11 @@ final class ReadAhead {
 
     @Nullable RecordBuffer take() {
       RecordBuffer records = waiting.poll();
-      count(records == null ? 0 : -records.heapBytes());
+      account(records == null ? 0 : -records.heapBytes());
       return records;
     }
 
-    void count(long bytes) {
+    void account(long bytes) {
       waitingBytes += bytes;
       memory.acquire(bytes);
     }
@@ -176,7 +176,7 @@ final class ReadAhead {
           && memory.usedBytes() < capacityBytes;
     }
 
-    void readOn() {
+    void scheduleRead() {
       if (!inFlight && !complete && (waiting.isEmpty() || hasCapacity())) {
         inFlight = true;
         readsInFlight++;
@@ -199,8 +199,8 @@ final class ReadAhead {
     }
 
     private boolean readInto(RecordBuffer records) {
-      if (own != null) {
-        return range.read(own, records);
+      if (ownedSnapshot != null) {
+        return range.read(ownedSnapshot, records);
       }
       try (Snapshot snapshot = pin.engine().snapshot()) {
         return range.read(snapshot, records);
@@ -211,32 +211,32 @@ final class ReadAhead {
       complete = last;
       readEnded();
       if (pin.broken()) { // compaction may have removed data that belongs in these records
-        end(new CancellationException("the pin of the snapshot has expired"));
-      } else if (ended == null) {
+        stop(new CancellationException("the pin of the snapshot has expired"));
+      } else if (stopReason == null) {
         waiting.add(records);
-        count(records.heapBytes());
+        account(records.heapBytes());
         advance();
       }
     }
 
     private void failed(RuntimeException cause) {
       readEnded();
-      end(cause);
+      stop(cause);
     }
 
     private void readEnded() {
       inFlight = false;
       readsInFlight--;
-      if (complete || ended != null) {
+      if (complete || stopReason != null) {
         release();
       }
       unpinIfIdle();
     }
 
     void release() {
-      if (own != null && !inFlight) {
-        own.close();
-        own = null;
+      if (ownedSnapshot != null && !inFlight) {
+        ownedSnapshot.close();
+        ownedSnapshot = null;
       }
     }
   }

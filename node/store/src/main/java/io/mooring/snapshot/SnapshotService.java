@@ -17,7 +17,7 @@ import io.mooring.raft.SnapshotTransport;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.SnapshotMetadata;
-import io.mooring.verify.StoreDamage;
+import io.mooring.verify.StoreCorruption;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
@@ -62,7 +62,7 @@ public final class SnapshotService implements SnapshotTransport {
   private final LongPredicate admitted;
 
   /** True from the start of an installation until the replaced engine has been deleted. */
-  private volatile boolean exchanging;
+  private volatile boolean swapping;
 
   // Confined to the transfer loop.
   private MvccEngine live;
@@ -103,11 +103,11 @@ public final class SnapshotService implements SnapshotTransport {
    * @param readers reads their ranges; must never reject a task
    * @param bytesPerSecond the combined rate limit for all transfers; positive
    * @param readAhead accounts for data that has been read but not yet sent
-   * @param admitted tests whether a member may be sent a Raft snapshot; called on the peer event
+   * @param maySendTo tests whether a member may be sent a Raft snapshot; called on the peer event
    *     loop
    */
-  public record Sending(
-      Executor readers, long bytesPerSecond, MemoryAccount readAhead, LongPredicate admitted) {}
+  public record SendSettings(
+      Executor readers, long bytesPerSecond, MemoryAccount readAhead, LongPredicate maySendTo) {}
 
   /**
    * Settings for loading a snapshot or a copy.
@@ -115,7 +115,7 @@ public final class SnapshotService implements SnapshotTransport {
    * @param listener the listener for whichever engine is live
    * @param marginBytes the disk space that the new engine must leave free
    */
-  public record Loading(
+  public record LoadSettings(
       EngineDirectories directories,
       Opener opener,
       EngineListener listener,
@@ -132,8 +132,8 @@ public final class SnapshotService implements SnapshotTransport {
   public SnapshotService(
       Loop work,
       ApplyDriver apply,
-      Sending sending,
-      Loading loading,
+      SendSettings sending,
+      LoadSettings loading,
       Runnable verifyLive,
       Carrier carrier) {
     this.work = work;
@@ -142,7 +142,7 @@ public final class SnapshotService implements SnapshotTransport {
     this.directories = loading.directories();
     this.opener = loading.opener();
     this.memberListener = loading.listener();
-    this.admitted = sending.admitted();
+    this.admitted = sending.maySendTo();
     this.carrier = carrier;
     this.outgoing =
         new OutgoingSnapshot(
@@ -169,7 +169,7 @@ public final class SnapshotService implements SnapshotTransport {
    */
   public boolean isReplacingState() {
     // The order matters, because an installation sets the flag before it publishes its view.
-    return incoming.isPending(apply.view().appliedIndex()) || exchanging;
+    return incoming.isPending(apply.view().appliedIndex()) || swapping;
   }
 
   /** Returns the heap used by the second store while a snapshot is being received. Never blocks. */
@@ -199,7 +199,7 @@ public final class SnapshotService implements SnapshotTransport {
         term,
         new SnapshotSource() {
           @Override
-          public Future<Opened> open(Loop caller) {
+          public Future<Outgoing> open(Loop caller) {
             return admitted.test(memberId)
                 ? outgoing.open(caller)
                 : Future.failedFuture(
@@ -208,8 +208,8 @@ public final class SnapshotService implements SnapshotTransport {
           }
 
           @Override
-          public void refused() {
-            outgoing.refused();
+          public void rejected() {
+            outgoing.rejected();
           }
         });
   }
@@ -228,7 +228,7 @@ public final class SnapshotService implements SnapshotTransport {
             Check.that(
                 loaded == null, "a second snapshot was loaded before the first is live (R24)");
             meter.installing(true);
-            loaded = announce(metadata);
+            loaded = validateAndMarkComplete(metadata);
             promise.tryComplete();
           } catch (IOException | RuntimeException e) {
             meter.installing(false);
@@ -246,7 +246,7 @@ public final class SnapshotService implements SnapshotTransport {
     return StandbyEngine.open(directories, opener, memberListener, leastBytes);
   }
 
-  private StandbyEngine announce(SnapshotMetadata metadata) throws IOException {
+  private StandbyEngine validateAndMarkComplete(SnapshotMetadata metadata) throws IOException {
     StandbyEngine next = incoming.take(metadata);
     try {
       Membership members = Machine.restore(next.engine()).membership();
@@ -256,11 +256,11 @@ public final class SnapshotService implements SnapshotTransport {
       if (!sameMembers) {
         throw new IOException("its member table differs from the configuration in Raft (R21)");
       }
-      directories.announce(metadata.last());
+      directories.markComplete(metadata.last());
       return next;
     } catch (IOException | RuntimeException e) {
       next.delete();
-      if (StoreDamage.proofIn(e) != null) {
+      if (StoreCorruption.findInCauses(e) != null) {
         throw new IOException(
             e.getMessage()); // omit the cause, because the live store is not affected
       }
@@ -275,10 +275,10 @@ public final class SnapshotService implements SnapshotTransport {
         () -> {
           try {
             StandbyEngine next = Check.present(loaded, "no snapshot is loaded (R24)");
-            exchanging = true;
+            swapping = true;
             StandbyEngine replaced = next.replace(live);
             becameLive(next);
-            long retainNs = space.isShort(next.engine()) ? 0 : RETIRED_ENGINE_NS;
+            long retainNs = space.isLowOnSpace(next.engine()) ? 0 : RETIRED_ENGINE_NS;
             apply
                 .replaceEngine(work, next.engine())
                 .onSuccess(
@@ -322,10 +322,10 @@ public final class SnapshotService implements SnapshotTransport {
     if (stopped || loaded != null || incoming.isPending(apply.view().appliedIndex())) {
       throw new EngineException(Kind.CLOSED, "this member is replacing its store", null);
     }
-    StoreCopy.admit(live, space.disk());
+    StoreCopy.checkMinimumSpace(live, space.disk());
     StandbyEngine next = openStandby(live.state().logicalBytes());
     loaded = next;
-    exchanging = true;
+    swapping = true;
     return next;
   }
 
@@ -336,7 +336,7 @@ public final class SnapshotService implements SnapshotTransport {
     loaded = null;
     if (replaced == null) {
       copy.delete();
-      exchanging = !retired.isEmpty();
+      swapping = !retired.isEmpty();
     } else {
       becameLive(copy);
       live = copy.engine();
@@ -390,7 +390,7 @@ public final class SnapshotService implements SnapshotTransport {
   void deleteRetired(StandbyEngine replaced) {
     if (retired.remove(replaced)) {
       replaced.delete();
-      exchanging = !retired.isEmpty() || loaded != null;
+      swapping = !retired.isEmpty() || loaded != null;
     }
   }
 }

@@ -89,7 +89,7 @@ final class SnapshotSpace {
     loadedHeapBytes = 0;
     admittedBytes = Math.max(1, leastBytes);
     long heapBytes = failedLately ? (long) (failedHeapRatio * admittedBytes) : 0;
-    if (heapBytes > 0 && !heapHolds(heapBytes)) {
+    if (heapBytes > 0 && !fitsInHeap(heapBytes)) {
       throw heapTooSmall(heapBytes);
     }
     double ratio = Math.max(1, failedLately ? failedRatio * RETRY_FACTOR : 0);
@@ -109,12 +109,12 @@ final class SnapshotSpace {
   void check(MvccEngine loading, boolean durable) throws IOException {
     if (loading.heapResident()) {
       loadedHeapBytes = loading.stats().heapBytes();
-      if (!heapHolds(Math.max(loadedHeapBytes, admittedBytes))) {
+      if (!fitsInHeap(Math.max(loadedHeapBytes, admittedBytes))) {
         throw heapExhausted(loading);
       }
     }
-    if (!space.holds(loading, durable)) {
-      throw exhausted("it does not fit alongside this member's current state");
+    if (!space.hasRoomFor(loading, durable)) {
+      throw diskExhausted("it does not fit alongside this member's current state");
     }
   }
 
@@ -122,7 +122,7 @@ final class SnapshotSpace {
    * Returns whether a load fits in the heap. Leaves room for the live store, or at least for one
    * more batch, because the engine does not count a batch until it is committed.
    */
-  private boolean heapHolds(long loadBytes) {
+  private boolean fitsInHeap(long loadBytes) {
     long maxBytes = HeapLimit.PROCESS.maxBytes();
     return loadBytes + Math.max(liveHeapBytes.getAsLong(), Math.min(BATCH_HEAP_BYTES, maxBytes / 4))
         <= maxBytes;
@@ -141,7 +141,7 @@ final class SnapshotSpace {
   private IOException heapTooSmall(long loadBytes) {
     return new IOException(
         "the Raft snapshot does not fit in the heap alongside this member's current state: "
-            + HeapLimit.PROCESS.exceededBy(loadBytes + liveHeapBytes.getAsLong()).getMessage());
+            + HeapLimit.PROCESS.exceededError(loadBytes + liveHeapBytes.getAsLong()).getMessage());
   }
 
   /**
@@ -156,7 +156,7 @@ final class SnapshotSpace {
    * Records that the current load has run out of disk space, and returns the exception that aborts
    * it.
    */
-  IOException exhausted(@Nullable String detail) {
+  IOException diskExhausted(@Nullable String detail) {
     failedRatio = admittedRatio;
     failedNs = work.nowNs();
     return tooFull(detail);
@@ -167,8 +167,8 @@ final class SnapshotSpace {
   }
 
   /** Returns whether the disk counts as full until the replaced engine is deleted. */
-  boolean isShort(MvccEngine live) throws IOException {
-    return space.isShort(live);
+  boolean isLowOnSpace(MvccEngine live) throws IOException {
+    return space.isLowOnSpace(live);
   }
 
   private static long mebibytes(long bytes) {

@@ -61,13 +61,13 @@ final class StandbyEngine {
 
   /**
    * Records on disk that this engine is now the live one. It must already have been {@linkplain
-   * EngineDirectories#announce announced}.
+   * EngineDirectories#markComplete announced}.
    *
    * @return the previously live engine, with its directory
    */
   StandbyEngine replace(MvccEngine live) throws IOException {
     StandbyEngine replaced = new StandbyEngine(directories, directories.live(), live, listener);
-    directories.adopt();
+    directories.switchToNext();
     listener.becomeLive();
     return replaced;
   }

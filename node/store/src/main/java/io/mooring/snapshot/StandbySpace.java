@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
 public record StandbySpace(Disk disk, LongSupplier liveBytes, LongSupplier marginBytes) {
 
   /** The margin divided by this number stays free during a load. */
-  private static final int RESERVE_PART = 5;
+  private static final int RESERVE_DIVISOR = 5;
 
   /** The disk that holds both stores. */
   public interface Disk {
@@ -32,7 +32,7 @@ public record StandbySpace(Disk disk, LongSupplier liveBytes, LongSupplier margi
   /** Returns how many more bytes a load may write. */
   public long usableBytes() throws IOException {
     long freeBytes = disk.freeBytes();
-    long reserveBytes = marginBytes.getAsLong() / RESERVE_PART;
+    long reserveBytes = marginBytes.getAsLong() / RESERVE_DIVISOR;
     return Math.min(freeBytes - reserveBytes, aboveMarginBytes(freeBytes));
   }
 
@@ -41,22 +41,22 @@ public record StandbySpace(Disk disk, LongSupplier liveBytes, LongSupplier margi
    *
    * @param durable whether the engine has written its whole store
    */
-  public boolean holds(MvccEngine loading, boolean durable) throws IOException {
-    if (covers(loading, durable)) {
+  public boolean hasRoomFor(MvccEngine loading, boolean durable) throws IOException {
+    if (fitsEstimate(loading, durable)) {
       return true;
     }
     // An engine estimates unwritten data at several times its raw size, so sync and check again.
     loading.sync();
-    return covers(loading, durable);
+    return fitsEstimate(loading, durable);
   }
 
-  private boolean covers(MvccEngine loading, boolean durable) throws IOException {
+  private boolean fitsEstimate(MvccEngine loading, boolean durable) throws IOException {
     long leftBytes = durable ? aboveMarginBytes(disk.freeBytes()) : usableBytes();
     return leftBytes >= loading.stats().diskGrowthBytes();
   }
 
   /** Returns whether the disk counts as full until the replaced engine is deleted. */
-  boolean isShort(MvccEngine live) throws IOException {
+  boolean isLowOnSpace(MvccEngine live) throws IOException {
     return disk.freeBytes() - live.stats().diskGrowthBytes() < marginBytes.getAsLong();
   }
 

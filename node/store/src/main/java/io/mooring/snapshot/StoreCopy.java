@@ -9,7 +9,7 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.util.Buffers;
 import io.mooring.base.Check;
-import io.mooring.verify.CompleteChanges;
+import io.mooring.verify.GapCheckingCursor;
 import io.mooring.verify.MovingPin;
 import io.mooring.verify.StoreVerifier;
 import java.io.IOException;
@@ -48,7 +48,7 @@ final class StoreCopy implements AutoCloseable {
   private final LongSupplier nowNs;
   private final MovingPin pin;
   private final CopyTarget target;
-  private final OldVersions oldVersions;
+  private final CompactedVersions oldVersions;
   private Phase phase = Phase.OLD_VERSIONS;
   private @Nullable StoreVerifier verifier;
 
@@ -81,7 +81,7 @@ final class StoreCopy implements AutoCloseable {
     pin = new MovingPin(first);
     target = new CopyTarget(to);
     boolean truncates = from.copiesVersionsBelow() == Long.MAX_VALUE;
-    oldVersions = new OldVersions(nextRevision, truncates, target, directory);
+    oldVersions = new CompactedVersions(nextRevision, truncates, target, directory);
   }
 
   private long deadlineNs() {
@@ -93,7 +93,7 @@ final class StoreCopy implements AutoCloseable {
    *
    * @throws EngineException of kind {@code FULL} if it does not
    */
-  static void admit(MvccEngine from, StandbySpace space) throws IOException {
+  static void checkMinimumSpace(MvccEngine from, StandbySpace space) throws IOException {
     long missingBytes = from.state().logicalBytes() - space.usableBytes();
     if (missingBytes > 0) {
       throw tooFull("at least " + (missingBytes + MEBIBYTE - 1) / MEBIBYTE + " MiB more");
@@ -109,9 +109,11 @@ final class StoreCopy implements AutoCloseable {
     phase =
         switch (phase) {
           case OLD_VERSIONS -> read(oldVersions::step) ? phase : Phase.HISTORY;
-          case HISTORY -> readChanges(this::copyState) ? phase : settle(Phase.VERIFICATION);
+          case HISTORY ->
+              readChanges(this::copyState) ? phase : finishBackgroundWork(Phase.VERIFICATION);
           case VERIFICATION -> verify() ? phase : Phase.CATCH_UP;
-          case CATCH_UP -> readChanges(this::copyState) ? phase : settle(Phase.LAST_CHANGES);
+          case CATCH_UP ->
+              readChanges(this::copyState) ? phase : finishBackgroundWork(Phase.LAST_CHANGES);
           case LAST_CHANGES, READY -> readChanges(this::copyChanges) ? phase : Phase.READY;
         };
     pin.advance(nextRevision - 1, deadlineNs());
@@ -187,7 +189,7 @@ final class StoreCopy implements AutoCloseable {
   private boolean copyState(Snapshot source) {
     boolean more = copyChanges(source);
     if (!more) {
-      target.complete(source);
+      target.copyRemainingState(source);
     }
     return more;
   }
@@ -211,7 +213,7 @@ final class StoreCopy implements AutoCloseable {
     long newest = source.state().revision();
     long main = nextRevision;
     try (ChangeCursor at =
-        CompleteChanges.of(source, new Revision(main, 0), newest, pin::revision)) {
+        GapCheckingCursor.of(source, new Revision(main, 0), newest, pin::revision)) {
       while (at.next()) {
         if (at.modRevision() > main && target.isBatchFull()) {
           return main;
@@ -243,7 +245,7 @@ final class StoreCopy implements AutoCloseable {
    * Finishes the copy's background work, which determines its final size and would otherwise
    * lengthen the write pause.
    */
-  private Phase settle(Phase next) {
+  private Phase finishBackgroundWork(Phase next) {
     to.defragment();
     return next;
   }
@@ -256,11 +258,11 @@ final class StoreCopy implements AutoCloseable {
   }
 
   private void checkSpace(boolean durable) throws IOException {
-    if (space.holds(to, durable)) {
+    if (space.hasRoomFor(to, durable)) {
       return;
     }
     to.defragment(); // the engine overestimates the rows that it has not merged yet
-    if (!space.holds(to, durable)) {
+    if (!space.hasRoomFor(to, durable)) {
       throw tooFull("more");
     }
   }

@@ -5,7 +5,7 @@ import io.mooring.api.storage.EngineException.Kind;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.eventloop.Loop;
-import io.mooring.verify.StoreDamage;
+import io.mooring.verify.StoreCorruption;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
@@ -95,7 +95,7 @@ public final class StoreRewriter {
    * Completes once the replaced engines have been deleted, or after a timeout if a long read still
    * needs one.
    */
-  public Future<Void> retiredDeleted(Loop caller) {
+  public Future<Void> awaitRetiredDeletion(Loop caller) {
     Promise<Void> promise = caller.promise();
     work.execute(() -> awaitDeletion(promise, work.nowNs() + DELETION_WAIT_NS));
     return promise.future();
@@ -154,7 +154,8 @@ public final class StoreRewriter {
         if (copy.step()) {
           scheduleStep();
         } else {
-          work.execute(() -> apply.copyEngine(work, this::change).onSuccess(view -> end()));
+          work.execute(
+              () -> apply.copyEngine(work, this::finishAndSwitch).onSuccess(view -> end()));
         }
       } catch (IOException | RuntimeException e) {
         failure = e;
@@ -163,7 +164,7 @@ public final class StoreRewriter {
     }
 
     /** Finishes the copy, and returns the engine to continue with. Runs on the apply thread. */
-    private MvccEngine change(MvccEngine from) {
+    private MvccEngine finishAndSwitch(MvccEngine from) {
       long pausedNs = work.nowNs();
       try {
         copy.finish();
@@ -181,7 +182,7 @@ public final class StoreRewriter {
         return from;
       }
       try {
-        directories.announceCopy();
+        directories.markCopyComplete();
         replaced = next.replace(from);
         pauseNs = work.nowNs() - pausedNs;
         return next.engine();
@@ -217,14 +218,14 @@ public final class StoreRewriter {
    */
   private void failRewrite(Promise<Void> promise, Exception cause) {
     LOG.warn("defragmentation failed: {}", cause.getMessage());
-    if (StoreDamage.proofIn(cause) != null) {
+    if (StoreCorruption.findInCauses(cause) != null) {
       verifyLive.run();
     }
-    boolean refused =
+    boolean rejected =
         cause instanceof EngineException known
             && (known.kind() == Kind.FULL || known.kind() == Kind.CLOSED);
     promise.fail(
-        refused
+        rejected
             ? cause
             : new EngineException(
                 Kind.IO,
@@ -248,7 +249,7 @@ public final class StoreRewriter {
 
   private boolean isShortOfSpace() {
     try {
-      return space.isShort(engines.live());
+      return space.isLowOnSpace(engines.live());
     } catch (IOException unknown) {
       return true;
     }

@@ -49,7 +49,7 @@ final class ContentCheck {
   private static final Table[] TABLES = Table.values();
   private static final byte[] FIRST = {};
 
-  private enum Part {
+  private enum Phase {
     TABLES,
     OLDEST_KEYS,
     CHANGES,
@@ -64,7 +64,7 @@ final class ContentCheck {
   private final Digest digest = new Digest();
 
   // Where the next slice begins.
-  private Part part = Part.TABLES;
+  private Phase phase = Phase.TABLES;
   private int tableIndex;
   private byte[] fromKey = FIRST;
   private Revision fromChange;
@@ -88,9 +88,9 @@ final class ContentCheck {
    * Earlier puts of the current revision, by key. They move here from {@link #puts} only when a
    * delete is seen, so most puts are never hashed.
    */
-  private Map<ByteBuffer, Long> putTerms = new HashMap<>();
+  private Map<ByteBuffer, Long> putDigests = new HashMap<>();
 
-  private record Put(ByteBuffer key, long term) {}
+  private record Put(ByteBuffer key, long digest) {}
 
   /**
    * Creates a check of the snapshot's state.
@@ -102,7 +102,7 @@ final class ContentCheck {
     oldest = Math.max(1, compactRevision);
     fromChange = new Revision(oldest, 0);
     if (state.appliedIndex() > 0 && !StateHash.isStored(snapshot)) {
-      throw StoreDamage.found("its state hash is missing");
+      throw StoreCorruption.exception("its state hash is missing");
     }
     stored = StateHash.storedSums(snapshot);
     mayBeRestored = snapshot.tableGet(Table.META, AuthTable.stateKey()) != null;
@@ -113,7 +113,7 @@ final class ContentCheck {
    * tables, which are not versioned.
    */
   boolean needsFirstSnapshot() {
-    return part == Part.TABLES;
+    return phase == Phase.TABLES;
   }
 
   /**
@@ -129,20 +129,20 @@ final class ContentCheck {
     sliceRecords = 0;
     sliceBytes = 0;
     boolean hasOldKeys = oldest > 1 && oldest < state.revision();
-    Part afterTables = hasOldKeys ? Part.OLDEST_KEYS : Part.CHANGES;
-    part =
-        switch (part) {
-          case TABLES -> readTables(snapshot) ? afterTables : part;
-          case OLDEST_KEYS -> readKeys(snapshot, oldest, this::addOldKey) ? Part.CHANGES : part;
-          case CHANGES -> readChanges(snapshot) ? Part.LIVE_KEYS : part;
+    Phase afterTables = hasOldKeys ? Phase.OLDEST_KEYS : Phase.CHANGES;
+    phase =
+        switch (phase) {
+          case TABLES -> readTables(snapshot) ? afterTables : phase;
+          case OLDEST_KEYS -> readKeys(snapshot, oldest, this::addOldKey) ? Phase.CHANGES : phase;
+          case CHANGES -> readChanges(snapshot) ? Phase.LIVE_KEYS : phase;
           case LIVE_KEYS ->
-              readKeys(snapshot, state.revision(), this::addLiveKey) ? Part.DONE : part;
-          case DONE -> part;
+              readKeys(snapshot, state.revision(), this::addLiveKey) ? Phase.DONE : phase;
+          case DONE -> phase;
         };
-    if (part == Part.DONE) {
+    if (phase == Phase.DONE) {
       compareSums();
     }
-    return part != Part.DONE;
+    return phase != Phase.DONE;
   }
 
   /**
@@ -153,7 +153,7 @@ final class ContentCheck {
       Table table = TABLES[tableIndex];
       try (TableCursor at = snapshot.tableScan(table, fromKey, null)) {
         while (at.next()) {
-          pass(at.key());
+          advancePast(at.key());
           addRow(table, at);
           if (fillsSlice(at.key().length + at.value().length)) {
             return false;
@@ -178,7 +178,7 @@ final class ContentCheck {
     try (VersionCursor at = snapshot.range(fromKey, null, revision)) {
       for (Step step = at.step(); step != Step.END; step = at.step()) {
         byte[] key = Buffers.toArray(at.key());
-        pass(key);
+        advancePast(key);
         int bytes = key.length;
         if (step == Step.VERSION) {
           // Read the payload first. Until then, an engine may infer an old version's metadata from
@@ -196,14 +196,14 @@ final class ContentCheck {
   }
 
   private void addOldKey(byte[] key, VersionCursor at) {
-    historyBalance += term(digest.of(key), at.createRevision(), at.version());
+    historyBalance += versionDigest(digest.of(key), at.createRevision(), at.version());
   }
 
   private void addLiveKey(byte[] key, VersionCursor at) {
     long keyDigest = digest.of(key);
     liveSum += StateHash.liveTerm(keyDigest, at);
     liveKeys++;
-    historyBalance -= term(keyDigest, at.createRevision(), at.version());
+    historyBalance -= versionDigest(keyDigest, at.createRevision(), at.version());
     if (at.leaseId() != 0) {
       leaseBalance += digest.of(LeaseRows.attachment(at.leaseId(), key));
       unattachedKeys++;
@@ -212,7 +212,7 @@ final class ContentCheck {
 
   private boolean readChanges(Snapshot snapshot) {
     try (ChangeCursor at =
-        CompleteChanges.of(snapshot, fromChange, state.revision(), () -> oldest)) {
+        GapCheckingCursor.of(snapshot, fromChange, state.revision(), () -> oldest)) {
       while (at.next()) {
         byte[] key = Buffers.toArray(at.key());
         int bytes = key.length + at.payload().remaining();
@@ -231,56 +231,58 @@ final class ContentCheck {
   private void addChange(Snapshot snapshot, byte[] key, ChangeCursor at) {
     if (at.modSub() == 0) {
       puts.clear();
-      putTerms = new HashMap<>();
+      putDigests = new HashMap<>();
     }
     if (at.tombstone()) {
-      puts.forEach(put -> putTerms.put(put.key, put.term));
+      puts.forEach(put -> putDigests.put(put.key, put.digest));
       puts.clear();
-      Long justPut = putTerms.remove(ByteBuffer.wrap(key));
-      historyBalance -= justPut != null ? justPut : deletedTerm(snapshot, key, at.modRevision());
+      Long justPut = putDigests.remove(ByteBuffer.wrap(key));
+      historyBalance -=
+          justPut != null ? justPut : deletedVersionDigest(snapshot, key, at.modRevision());
       return;
     }
     long keyDigest = digest.of(key);
-    long written = term(keyDigest, at.createRevision(), at.version());
+    long written = versionDigest(keyDigest, at.createRevision(), at.version());
     puts.add(new Put(ByteBuffer.wrap(key), written));
     historyBalance += written;
     if (at.version() > 1) {
-      historyBalance -= term(keyDigest, at.createRevision(), at.version() - 1);
+      historyBalance -= versionDigest(keyDigest, at.createRevision(), at.version() - 1);
     }
   }
 
-  private long deletedTerm(Snapshot snapshot, byte[] key, long deletedAt) {
+  private long deletedVersionDigest(Snapshot snapshot, byte[] key, long deletedAt) {
     Version deleted = snapshot.get(key, deletedAt - 1, false);
     if (deleted == null) {
-      throw StoreDamage.found(
+      throw StoreCorruption.exception(
           "the history of a key deleted at revision " + deletedAt + " is missing");
     }
-    return term(digest.of(key), deleted.createRevision(), deleted.version());
+    return versionDigest(digest.of(key), deleted.createRevision(), deleted.version());
   }
 
   private void compareSums() {
     if (liveKeys != state.keyCount()) {
-      throw StoreDamage.found("it has %s keys, expected %s".formatted(liveKeys, state.keyCount()));
+      throw StoreCorruption.exception(
+          "it has %s keys, expected %s".formatted(liveKeys, state.keyCount()));
     }
     if (stored != null && liveSum != stored.live()) {
-      throw StoreDamage.found("its keys do not match the stored checksum");
+      throw StoreCorruption.exception("its keys do not match the stored checksum");
     }
     compareRows(rowSum);
     if (oldest < state.revision() && historyBalance != 0) {
-      throw StoreDamage.found(
+      throw StoreCorruption.exception(
           "its history from revision " + oldest + " does not match its current keys");
     }
     // An etcd backup may contain keys whose lease no longer exists. Such keys get no LEASE_KEY row,
     // even if that lease ID is granted again. The only sign that a store was restored is that a
     // restore writes the authentication state.
     if (leaseBalance != 0 && !(mayBeRestored && unattachedKeys > 0)) {
-      throw StoreDamage.found("its leases and their attached keys are inconsistent");
+      throw StoreCorruption.exception("its leases and their attached keys are inconsistent");
     }
   }
 
   void compareRows(long sum) {
     if (stored != null && sum != stored.rows()) {
-      throw StoreDamage.found(
+      throw StoreCorruption.exception(
           "its leases, members, users and alarms do not match the stored checksum");
     }
   }
@@ -289,9 +291,9 @@ final class ContentCheck {
    * Advances the position past a key. Rejects out-of-order keys, which could otherwise make the
    * slices repeat forever.
    */
-  private void pass(byte[] key) {
+  private void advancePast(byte[] key) {
     if (Arrays.compareUnsigned(key, fromKey) < 0) {
-      throw StoreDamage.found("its keys are out of order");
+      throw StoreCorruption.exception("its keys are out of order");
     }
     fromKey = KeyRange.successor(key);
   }
@@ -302,7 +304,7 @@ final class ContentCheck {
     return sliceRecords >= SLICE_RECORDS || sliceBytes >= SLICE_BYTES;
   }
 
-  private static long term(long keyDigest, long createRevision, long version) {
+  private static long versionDigest(long keyDigest, long createRevision, long version) {
     return Digest.chain(Digest.chain(keyDigest, createRevision), version);
   }
 }

@@ -40,7 +40,7 @@ public final class Scrubber {
 
   /**
    * Replaces {@link #PAUSE_FACTOR} while the pass is causing the store to grow; see {@link
-   * StoreVerifier#holdsSpace}.
+   * StoreVerifier#blocksSpaceReuse}.
    */
   private static final int SHORT_PAUSE_FACTOR = 3;
 
@@ -57,17 +57,17 @@ public final class Scrubber {
    * The callers that wait for the current pass. Those that arrived after it started are in {@link
    * #waiting}.
    */
-  private final List<Promise<Void>> served = new ArrayList<>();
+  private final List<Promise<Void>> currentCallers = new ArrayList<>();
 
   private final List<Promise<Void>> waiting = new ArrayList<>();
 
-  private Runnable completed = () -> {};
+  private Runnable onPassCompleted = () -> {};
   private @Nullable StoreVerifier pass;
   private long beganNs;
   private Loop.Timer next = () -> {};
 
   /** Why the scrubber has stopped; null until then. */
-  private @Nullable Throwable ended;
+  private @Nullable Throwable stopCause;
 
   private volatile long lastCompletedUnixMs;
 
@@ -103,7 +103,7 @@ public final class Scrubber {
     }
     loop.execute(
         () -> {
-          completed = afterPass;
+          onPassCompleted = afterPass;
           if (pass == null && waiting.isEmpty()) {
             schedule(verified ? INTERVAL_NS : 0);
           }
@@ -121,12 +121,12 @@ public final class Scrubber {
     Promise<Void> promise = caller.promise();
     loop.execute(
         () -> {
-          if (ended != null) {
-            promise.fail(ended);
+          if (stopCause != null) {
+            promise.fail(stopCause);
             return;
           }
           waiting.add(promise);
-          if (served.isEmpty()) {
+          if (currentCallers.isEmpty()) {
             closePass();
             schedule(0);
           }
@@ -149,7 +149,7 @@ public final class Scrubber {
    * live one.
    */
   public void readFailed(MvccEngine engine, Throwable cause) {
-    if (StoreDamage.proofIn(cause) != null && engine.base() == live.get().base()) {
+    if (StoreCorruption.findInCauses(cause) != null && engine.base() == live.get().base()) {
       fatal.fatal("reading the store", cause);
     }
   }
@@ -164,21 +164,21 @@ public final class Scrubber {
 
   /** Stops after the current step, and releases the resources of the current pass. */
   public void stop() {
-    loop.execute(() -> end(new CancellationException("this member is shutting down")));
+    loop.execute(() -> terminate(new CancellationException("this member is shutting down")));
   }
 
   private void schedule(long delayNs) {
     next.cancel();
-    if (ended == null) {
+    if (stopCause == null) {
       next = loop.timer(delayNs, this::step);
     }
   }
 
   private void step() {
-    StoreVerifier verifier = pass != null && pass.isOf(live.get()) ? pass : begin();
+    StoreVerifier verifier = pass != null && pass.isForEngine(live.get()) ? pass : begin();
     long stepBeganNs = loop.nowNs();
     try {
-      if (verifier.step() || !verifier.isOf(live.get())) {
+      if (verifier.step() || !verifier.isForEngine(live.get())) {
         schedule(pauseNs(verifier, loop.nowNs() - stepBeganNs));
       } else {
         complete();
@@ -190,7 +190,7 @@ public final class Scrubber {
 
   private StoreVerifier begin() {
     closePass();
-    served.addAll(waiting);
+    currentCallers.addAll(waiting);
     waiting.clear();
     beganNs = loop.nowNs();
     pass = new StoreVerifier(live.get(), pins, loop::nowNs);
@@ -198,38 +198,38 @@ public final class Scrubber {
   }
 
   private long pauseNs(StoreVerifier verifier, long stepNs) {
-    int factor = verifier.holdsSpace() ? SHORT_PAUSE_FACTOR : PAUSE_FACTOR;
-    return served.isEmpty() ? Math.min(MAX_PAUSE_NS, factor * stepNs) : 0;
+    int factor = verifier.blocksSpaceReuse() ? SHORT_PAUSE_FACTOR : PAUSE_FACTOR;
+    return currentCallers.isEmpty() ? Math.min(MAX_PAUSE_NS, factor * stepNs) : 0;
   }
 
   private void complete() {
     closePass();
     LOG.info("verified the store in {} ms", TimeUnit.NANOSECONDS.toMillis(loop.nowNs() - beganNs));
-    completed.run();
+    onPassCompleted.run();
     lastCompletedUnixMs = unixMs.getAsLong();
-    served.forEach(Promise::complete);
-    served.clear();
+    currentCallers.forEach(Promise::complete);
+    currentCallers.clear();
     schedule(waiting.isEmpty() ? INTERVAL_NS : 0);
   }
 
   private void failed(StoreVerifier verifier, RuntimeException cause) {
     closePass();
-    if (!verifier.isOf(live.get())) {
+    if (!verifier.isForEngine(live.get())) {
       schedule(0);
-    } else if (StoreDamage.proofIn(cause) != null) {
+    } else if (StoreCorruption.findInCauses(cause) != null) {
       fatal.fatal("verification", cause);
-      end(cause);
+      terminate(cause);
     } else {
       LOG.warn("store verification failed; retrying in one minute", cause);
       schedule(RETRY_NS);
     }
   }
 
-  private void end(Throwable reason) {
-    ended = reason;
+  private void terminate(Throwable reason) {
+    stopCause = reason;
     next.cancel();
     closePass();
-    served.forEach(promise -> promise.tryFail(reason));
+    currentCallers.forEach(promise -> promise.tryFail(reason));
     waiting.forEach(promise -> promise.tryFail(reason));
   }
 

@@ -80,7 +80,7 @@ public final class StoreVerifier implements AutoCloseable {
    * Returns whether a state that is being loaded would pass the content check with the given
    * compact revision. Blocks.
    */
-  public static boolean isSoundFrom(Snapshot loaded, long compactRevision) {
+  public static boolean isIntactFrom(Snapshot loaded, long compactRevision) {
     try {
       ContentCheck check = new ContentCheck(loaded, compactRevision);
       while (check.step(loaded)) {
@@ -88,7 +88,7 @@ public final class StoreVerifier implements AutoCloseable {
       }
       return true;
     } catch (EngineException e) {
-      if (StoreDamage.proofIn(e) == null) {
+      if (StoreCorruption.findInCauses(e) == null) {
         throw e;
       }
       return false;
@@ -144,11 +144,11 @@ public final class StoreVerifier implements AutoCloseable {
   }
 
   /** Whether this verification currently prevents the engine from reusing or reclaiming space. */
-  boolean holdsSpace() {
+  boolean blocksSpaceReuse() {
     return snapshot != null || (pin != null && engine.state().compactRevision() > pin.revision());
   }
 
-  boolean isOf(MvccEngine other) {
+  boolean isForEngine(MvccEngine other) {
     return engine == other.base();
   }
 

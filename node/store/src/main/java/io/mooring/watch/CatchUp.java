@@ -78,7 +78,7 @@ final class CatchUp {
     private final KeyRangeTree<Watcher> members = new KeyRangeTree<>();
     private long nextRevision;
     private int prevKvCount;
-    private @Nullable RangeUnion interest;
+    private @Nullable RangeUnion watchedKeys;
 
     /** When the current slice was started. */
     private long beganNs;
@@ -90,9 +90,9 @@ final class CatchUp {
      * The same two values for the previous slice. The write rate is measured over both slices,
      * because one slice may miss a burst of writes.
      */
-    private long earlierNs;
+    private long previousBeganNs;
 
-    private long earlierRevision;
+    private long previousBeganRevision;
 
     Group(long nextRevision) {
       this.nextRevision = nextRevision;
@@ -114,7 +114,7 @@ final class CatchUp {
     void add(Watcher watcher) {
       watcher.joinGroup(this, members.add(watcher.spec().range(), watcher));
       prevKvCount += watcher.spec().prevKv() ? 1 : 0;
-      interest = null;
+      watchedKeys = null;
     }
 
     /** Removes a watcher. The caller must set its next state. */
@@ -129,11 +129,11 @@ final class CatchUp {
      * Returns the union of the watchers' key ranges, which may still include the ranges of removed
      * watchers.
      */
-    RangeUnion interest() {
-      if (interest == null) {
-        interest = new RangeUnion(members.ranges());
+    RangeUnion watchedKeys() {
+      if (watchedKeys == null) {
+        watchedKeys = new RangeUnion(members.ranges());
       }
-      return interest;
+      return watchedKeys;
     }
   }
 
@@ -181,8 +181,8 @@ final class CatchUp {
     Group group = mergeReachable(picked);
     busy.add(group);
     boolean first = group.beganRevision == 0;
-    group.earlierNs = first ? hub.loop().nowNs() : group.beganNs;
-    group.earlierRevision = first ? hub.revision() : group.beganRevision;
+    group.previousBeganNs = first ? hub.loop().nowNs() : group.beganNs;
+    group.previousBeganRevision = first ? hub.revision() : group.beganRevision;
     group.beganNs = hub.loop().nowNs();
     group.beganRevision = hub.revision();
     Slice recent = recentSlice(group);
@@ -217,7 +217,7 @@ final class CatchUp {
     if (found.size() == limits.sliceRevisions()) {
       to = found.get(found.size() - 1).revision();
     }
-    return new Slice(group.nextRevision, to, Horizon.UNLIMITED, found, false);
+    return new Slice(group.nextRevision, to, HistoryHorizon.UNLIMITED, found, false);
   }
 
   /** Runs on a reader thread. */
@@ -253,7 +253,8 @@ final class CatchUp {
     long read = slice.to() - slice.from() + 1;
     long tookNs = nowNs - group.beganNs;
     double writtenPerNs =
-        (double) (hub.revision() - group.earlierRevision) / Math.max(1, nowNs - group.earlierNs);
+        (double) (hub.revision() - group.previousBeganRevision)
+            / Math.max(1, nowNs - group.previousBeganNs);
     long pauseNs =
         (long) Math.min(MAX_PAUSE_NS, PAUSE_FACTOR * (writtenPerNs * tookNs / read) * tookNs);
     pause(group, nowNs + pauseNs, group.beganRevision + read * 2 / 3);
@@ -295,7 +296,7 @@ final class CatchUp {
         lowest = Math.min(lowest, group.nextRevision);
       }
     }
-    pin.follow(hub.latestView().engine(), lowest, hub.loop().nowNs());
+    pin.moveTo(hub.latestView().engine(), lowest, hub.loop().nowNs());
   }
 
   /** Merges a group with every idle group that its next slice may reach. */
@@ -339,15 +340,15 @@ final class CatchUp {
    * Cancels the watchers whose next events have been compacted, before they receive any later event
    * (W6).
    */
-  private static void cancelCompacted(Group group, Horizon horizon) {
-    if (horizon.serves(group.nextRevision, group.wantsPrevKv())) {
+  private static void cancelCompacted(Group group, HistoryHorizon horizon) {
+    if (horizon.canResumeFrom(group.nextRevision, group.wantsPrevKv())) {
       return;
     }
     List<Watcher> compacted = new ArrayList<>();
     group.members.visitAll(
         watcher -> {
           long position = Math.max(watcher.minRevision(), group.nextRevision);
-          if (!horizon.serves(position, watcher.spec().prevKv())) {
+          if (!horizon.canResumeFrom(position, watcher.spec().prevKv())) {
             compacted.add(watcher);
           }
         });
@@ -363,7 +364,7 @@ final class CatchUp {
    * Advances a busy group past a large revision. Watchers that want any of its events leave the
    * group to receive them separately.
    */
-  private final class Measurement implements RevisionReads.Read<RevisionShares> {
+  private final class Measurement implements LargeRevisionReads.Read<RevisionShares> {
 
     private final Group group;
     private final long revision;
@@ -391,7 +392,7 @@ final class CatchUp {
     @Override
     public void done(RevisionShares measured) {
       cancelCompacted(group, measured.horizon());
-      long untilNs = hub.loop().nowNs() + CatchUpPin.HOLD_NS;
+      long untilNs = hub.loop().nowNs() + CatchUpPin.MAX_STALL_NS;
       try (own) {
         for (RevisionShares.Share share : measured.shares()) {
           Watcher watcher = share.watcher;
@@ -406,7 +407,8 @@ final class CatchUp {
         }
       }
       group.nextRevision = revision + 1;
-      new Delivery(group, new Slice(revision, revision, Horizon.UNLIMITED, List.of(), false)).run();
+      new Delivery(group, new Slice(revision, revision, HistoryHorizon.UNLIMITED, List.of(), false))
+          .run();
     }
 
     @Override

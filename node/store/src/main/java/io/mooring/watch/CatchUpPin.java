@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * follows the lowest watcher position. It covers the revision before that position, which has the
  * previous values for the next events.
  *
- * <p>A stalled position holds back the engine for at most {@link #HOLD_NS}. The pin is then
+ * <p>A stalled position holds back the engine for at most {@link #MAX_STALL_NS}. The pin is then
  * released, and a watcher at that position is canceled as compacted. Watchers whose own stream is
  * full do not affect the pin. If a Raft snapshot replaces the engine, the pin moves to the new
  * engine, to the extent that it still has the revisions.
@@ -23,7 +23,7 @@ final class CatchUpPin {
   static final long NO_POSITION = Long.MAX_VALUE;
 
   /** How long a stalled position may keep compacted revisions pinned. */
-  static final long HOLD_NS = 30_000_000_000L;
+  static final long MAX_STALL_NS = 30_000_000_000L;
 
   private static final String OWNER = "watch catch-up";
 
@@ -41,7 +41,7 @@ final class CatchUpPin {
    *
    * @param lowest the lowest revision whose events a watcher still needs, or {@link #NO_POSITION}
    */
-  void follow(MvccEngine engine, long lowest, long nowNs) {
+  void moveTo(MvccEngine engine, long lowest, long nowNs) {
     PinRegistry.Pin held = pin;
     if (lowest == position && (held == null || held.isOf(engine))) {
       if (held != null && nowNs - deadlineNs >= 0) {
@@ -51,7 +51,7 @@ final class CatchUpPin {
       return;
     }
     position = lowest;
-    deadlineNs = nowNs + HOLD_NS;
+    deadlineNs = nowNs + MAX_STALL_NS;
     pin = lowest == NO_POSITION ? null : newPin(engine, lowest, nowNs);
     if (held != null) {
       held.close();
@@ -65,8 +65,8 @@ final class CatchUpPin {
    *     engine's compact revision applies
    */
   PinRegistry.@Nullable Pin newPin(MvccEngine engine, long from, long nowNs) {
-    long untilNs = nowNs + HOLD_NS;
-    long wanted = Horizon.stateBefore(from);
+    long untilNs = nowNs + MAX_STALL_NS;
+    long wanted = HistoryHorizon.stateBefore(from);
     PinRegistry.Pin held = pin != null && pin.isOf(engine) ? pin : null;
     // The old pin's revisions may already be compacted, so only that pin can guarantee that they
     // are still readable.

@@ -9,7 +9,7 @@ import io.mooring.api.util.Buffers;
 import io.mooring.apply.ChangeEvent;
 import io.mooring.apply.RevisionEvents;
 import io.mooring.base.Check;
-import io.mooring.verify.CompleteChanges;
+import io.mooring.verify.GapCheckingCursor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +29,7 @@ final class HistoryReader {
   private final PinRegistry.@Nullable Pin pin;
   private final long from;
   private final long to;
-  private final RangeUnion interest;
+  private final RangeUnion watchedKeys;
   private final boolean prevKv;
 
   private final List<RevisionEvents> revisions = new ArrayList<>();
@@ -48,7 +48,11 @@ final class HistoryReader {
    * @param largeNext whether the revision after {@code to} is too large for a slice
    */
   record Slice(
-      long from, long to, Horizon horizon, List<RevisionEvents> revisions, boolean largeNext) {
+      long from,
+      long to,
+      HistoryHorizon horizon,
+      List<RevisionEvents> revisions,
+      boolean largeNext) {
 
     /**
      * Returns this slice truncated before the element of {@link #revisions} at {@code index}, which
@@ -78,7 +82,7 @@ final class HistoryReader {
     this.pin = pin;
     this.from = group.nextRevision();
     this.to = to;
-    this.interest = group.interest();
+    this.watchedKeys = group.watchedKeys();
     this.prevKv = group.wantsPrevKv();
   }
 
@@ -94,18 +98,18 @@ final class HistoryReader {
     try (Snapshot snapshot = engine.snapshot()) {
       long newest = snapshot.state().revision();
       Check.that(newest >= to, "the engine is behind the hub (W2)", newest, to);
-      Horizon horizon = Horizon.of(engine, snapshot, pin);
+      HistoryHorizon horizon = HistoryHorizon.of(engine, snapshot, pin);
       long first = Math.max(from, horizon.oldest());
       if (first > to) {
         return new Slice(from, to, horizon, List.of(), false);
       }
       long last = to;
       try (ChangeCursor changes =
-          CompleteChanges.of(
+          GapCheckingCursor.of(
               snapshot,
               new Revision(first, 0),
               to,
-              () -> Horizon.of(engine, snapshot, pin).oldest())) {
+              () -> HistoryHorizon.of(engine, snapshot, pin).oldest())) {
         long rows = 0;
         currentRevision = first;
         while (changes.next()) {
@@ -122,15 +126,15 @@ final class HistoryReader {
           rows++;
           ByteBuffer key = changes.key();
           boolean withPrevious = prevKv && horizon.hasPreviousOf(currentRevision);
-          if (interest.contains(key)
+          if (watchedKeys.contains(key)
               && !add(event(snapshot, changes, Buffers.toArray(key), withPrevious))) {
-            Horizon after = Horizon.of(engine, snapshot, pin);
+            HistoryHorizon after = HistoryHorizon.of(engine, snapshot, pin);
             return new Slice(from, currentRevision - 1, after, revisions, true);
           }
         }
       }
       endRevision();
-      return new Slice(from, last, Horizon.of(engine, snapshot, pin), revisions, false);
+      return new Slice(from, last, HistoryHorizon.of(engine, snapshot, pin), revisions, false);
     }
   }
 

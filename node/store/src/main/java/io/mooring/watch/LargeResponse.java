@@ -8,7 +8,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.util.Buffers;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
-import io.mooring.verify.CompleteChanges;
+import io.mooring.verify.GapCheckingCursor;
 import io.mooring.watch.RevisionShares.Share;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
  * known in advance (P12).
  *
  * <p>A pin protects the revision as long as the client accepts a part at least every {@link
- * CatchUpPin#HOLD_NS}. Confined to the hub's event loop, except for {@link #read}.
+ * CatchUpPin#MAX_STALL_NS}. Confined to the hub's event loop, except for {@link #read}.
  */
-final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
+final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part> {
 
   private static final Logger LOG = LoggerFactory.getLogger(LargeResponse.class);
 
@@ -39,7 +39,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
   record Part(@Nullable WireBuffer events, int nextSub, long compactRevision) {}
 
   private final WatchHub hub;
-  private final Outbox outbox;
+  private final SessionOutbox outbox;
   private final WatchResponses responses;
   private final Share share;
   private final Watcher watcher;
@@ -50,7 +50,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
   /** A part's events stay below this size, unless the part has only one event. */
   private final long partBytes;
 
-  private WatchStream.@Nullable PartialResponse whole;
+  private WatchStream.@Nullable PartialResponse partialResponse;
   private int nextSub;
   private long sentBytes;
   private boolean reading;
@@ -72,7 +72,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
     headerRevision = hub.revision();
     nextSub = share.firstSub;
     int headBytes = responses.headBytes(headerRevision, watcher.id());
-    fragments = outbox.splits(watcher, share.eventCount, headBytes + share.bytes);
+    fragments = outbox.needsFragments(watcher, share.eventCount, headBytes + share.bytes);
     partBytes = fragments ? outbox.fragmentEventBytes(headBytes) : hub.limits().sliceBytes();
   }
 
@@ -92,15 +92,15 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
   @Override
   public Part read(MvccEngine engine) {
     try (Snapshot snapshot = engine.snapshot()) {
-      Horizon horizon = Horizon.of(engine, snapshot, pin);
+      HistoryHorizon horizon = HistoryHorizon.of(engine, snapshot, pin);
       Part part = isReadable(horizon) ? read(engine, snapshot) : null;
-      return part != null && isReadable(Horizon.of(engine, snapshot, pin))
+      return part != null && isReadable(HistoryHorizon.of(engine, snapshot, pin))
           ? part
           : new Part(null, nextSub, horizon.compactRevision());
     }
   }
 
-  private boolean isReadable(Horizon horizon) {
+  private boolean isReadable(HistoryHorizon horizon) {
     return share.prevKv
         ? horizon.hasPreviousOf(share.revision)
         : share.revision >= horizon.oldest();
@@ -111,11 +111,11 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
     int bytes = 0;
     int sub = nextSub;
     try (ChangeCursor changes =
-        CompleteChanges.of(
+        GapCheckingCursor.of(
             snapshot,
             new Revision(share.revision, sub),
             share.revision,
-            () -> Horizon.of(engine, snapshot, pin).oldest())) {
+            () -> HistoryHorizon.of(engine, snapshot, pin).oldest())) {
       while (sub <= share.lastSub && changes.next()) {
         byte[] key = Buffers.toArray(changes.key());
         if (watcher.spec().range().contains(key) && watcher.wants(changes.tombstone())) {
@@ -147,7 +147,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
     if (sentBytes == 0 && watcher.state() != Watcher.State.SENDING) {
       end(); // canceled before anything was sent; a started response is always finished
     } else if (events == null) {
-      compacted(part.compactRevision());
+      onCompacted(part.compactRevision());
     } else {
       send(events, part.nextSub());
     }
@@ -170,15 +170,15 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
     sentBytes = afterBytes;
     nextSub = afterSub;
     if (last) {
-      whole = null;
+      partialResponse = null;
       watcher.eventsSent(share.revision);
       hub.meter().eventsSent(share.eventCount, hub.loop().nowNs() - startedNs);
       continueAt(share.revision + 1);
       return;
     }
-    outbox.hold();
+    outbox.reserveStream();
     if (pin != null) {
-      pin.extend(hub.loop().nowNs() + CatchUpPin.HOLD_NS);
+      pin.extend(hub.loop().nowNs() + CatchUpPin.MAX_STALL_NS);
     }
     resume();
   }
@@ -195,22 +195,22 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
 
   private boolean writePiece(WireBuffer events) {
     if (sentBytes > 0) {
-      return Check.present(whole, "a piece without its response").tryWrite(events);
+      return Check.present(partialResponse, "a piece without its response").tryWrite(events);
     }
     WireBuffer first = responses.eventsHead(headerRevision, watcher.id(), false);
     long responseBytes = first.size() + share.bytes;
     if (responseBytes > outbox.stream().maxResponseBytes()) {
-      refuse(responseBytes);
+      cancelAsTooLarge(responseBytes);
       return false;
     }
     first.take(events);
     WatchStream.PartialResponse begun = outbox.stream().begin((int) responseBytes);
     boolean written = begun.tryWrite(first);
-    whole = written ? begun : null;
+    partialResponse = written ? begun : null;
     return written;
   }
 
-  private void refuse(long responseBytes) {
+  private void cancelAsTooLarge(long responseBytes) {
     String reason =
         "mooring: the events of revision "
             + share.revision
@@ -224,7 +224,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
     end();
   }
 
-  private void compacted(long compactRevision) {
+  private void onCompacted(long compactRevision) {
     if (fragments && sentBytes > 0) {
       if (watcher.state() == Watcher.State.SENDING) {
         watcher.session().cancelCompacted(watcher, compactRevision);
@@ -246,8 +246,8 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
   }
 
   private void abandon() {
-    WatchStream.PartialResponse begun = whole;
-    whole = null;
+    WatchStream.PartialResponse begun = partialResponse;
+    partialResponse = null;
     if (begun != null) {
       begun.abandon();
     }

@@ -6,7 +6,7 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.util.Buffers;
-import io.mooring.verify.CompleteChanges;
+import io.mooring.verify.GapCheckingCursor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param horizon determines for which watchers the shares are complete
  * @param shares the shares of the watchers that want at least one event
  */
-record RevisionShares(Horizon horizon, List<RevisionShares.Share> shares) {
+record RevisionShares(HistoryHorizon horizon, List<RevisionShares.Share> shares) {
 
   /** Describes one watcher's events in a revision. Not modified after the pass. */
   static final class Share {
@@ -67,7 +67,7 @@ record RevisionShares(Horizon horizon, List<RevisionShares.Share> shares) {
       MvccEngine engine, PinRegistry.@Nullable Pin pin, long revision, List<Watcher> watchers) {
     while (true) {
       try (Snapshot snapshot = engine.snapshot()) {
-        Horizon horizon = Horizon.of(engine, snapshot, pin);
+        HistoryHorizon horizon = HistoryHorizon.of(engine, snapshot, pin);
         List<Share> shares =
             revision < horizon.oldest()
                 ? List.of()
@@ -76,10 +76,10 @@ record RevisionShares(Horizon horizon, List<RevisionShares.Share> shares) {
                     horizon,
                     revision,
                     watchers,
-                    () -> Horizon.of(engine, snapshot, pin).oldest());
+                    () -> HistoryHorizon.of(engine, snapshot, pin).oldest());
         // If the horizon changed, the pin broke during the pass, so retry. That can happen only
         // once.
-        if (horizon.equals(Horizon.of(engine, snapshot, pin))) {
+        if (horizon.equals(HistoryHorizon.of(engine, snapshot, pin))) {
           return new RevisionShares(horizon, shares);
         }
       }
@@ -88,7 +88,7 @@ record RevisionShares(Horizon horizon, List<RevisionShares.Share> shares) {
 
   private static List<Share> scan(
       Snapshot snapshot,
-      Horizon horizon,
+      HistoryHorizon horizon,
       long revision,
       List<Watcher> watchers,
       LongSupplier oldest) {
@@ -102,7 +102,7 @@ record RevisionShares(Horizon horizon, List<RevisionShares.Share> shares) {
     }
     List<Share> matched = new ArrayList<>();
     try (ChangeCursor changes =
-        CompleteChanges.of(snapshot, new Revision(revision, 0), revision, oldest)) {
+        GapCheckingCursor.of(snapshot, new Revision(revision, 0), revision, oldest)) {
       while (changes.next()) {
         byte[] key = Buffers.toArray(changes.key());
         matched.clear();

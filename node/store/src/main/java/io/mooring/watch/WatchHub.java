@@ -54,7 +54,7 @@ public final class WatchHub implements EventSink {
   private final Set<WatchSession> sessions = new HashSet<>();
   private final RecentEvents recentEvents;
   private final CatchUp catchUp;
-  private final RevisionReads revisionReads;
+  private final LargeRevisionReads revisionReads;
   private final ArrayDeque<EventBatch> backlog = new ArrayDeque<>();
   private final AtomicInteger watcherCount = new AtomicInteger();
   private final AtomicInteger prevKvCount = new AtomicInteger();
@@ -109,7 +109,7 @@ public final class WatchHub implements EventSink {
     this.recentEvents =
         new RecentEvents(limits.recentRevisions(), limits.recentBytes(), revision + 1);
     this.catchUp = new CatchUp(this, limits, readers, pins);
-    this.revisionReads = new RevisionReads(this, readers);
+    this.revisionReads = new LargeRevisionReads(this, readers);
     this.mailbox = new Mailbox<>(loop, limits.maxQueuedBatches(), this::receive);
     this.nextDrain = CoalescingTask.soon(loop, this::drainBacklog);
     this.nextCatchUp = CoalescingTask.soon(loop, catchUp::startReads);
@@ -151,7 +151,7 @@ public final class WatchHub implements EventSink {
     long bytes = sizeBytes(batch);
     // An idle hub accepts even a batch that exceeds the limit, which otherwise could never be
     // delivered.
-    if (queueMemory.tryAcquireOrFirst(bytes)) {
+    if (queueMemory.tryAcquireOrIfEmpty(bytes)) {
       if (mailbox.offer(batch)) {
         queuedEvents.addAndGet(eventCount(batch));
         return true;
@@ -204,8 +204,8 @@ public final class WatchHub implements EventSink {
     return backlog.isEmpty() && matched.isEmpty() && catchUp.isIdle() && revisionReads.isIdle();
   }
 
-  private void receive(List<EventBatch> turn) {
-    backlog.addAll(turn);
+  private void receive(List<EventBatch> batches) {
+    backlog.addAll(batches);
     if (!nextDrain.isScheduled()) {
       drainBacklog();
     }
@@ -218,7 +218,7 @@ public final class WatchHub implements EventSink {
     }
     writeMatched(limits.deliveriesPerTurn());
     if (matched.isEmpty()) {
-      answerProgressRequests();
+      respondToProgressRequests();
     }
     if (!matched.isEmpty() || !backlog.isEmpty()) {
       nextDrain.schedule();
@@ -381,7 +381,7 @@ public final class WatchHub implements EventSink {
     backlog.clear(); // the latest view covers all of it
     backlogPosition = 0;
     skipTo(latestView.get().revision());
-    answerProgressRequests();
+    respondToProgressRequests();
   }
 
   private void makeUnsynced(Watcher watcher, long firstMissed) {
@@ -390,9 +390,9 @@ public final class WatchHub implements EventSink {
     addUnsynced(watcher);
   }
 
-  private void answerProgressRequests() {
+  private void respondToProgressRequests() {
     if (!progressRequests.isEmpty()) {
-      progressRequests.removeIf(WatchSession::answerProgressRequests);
+      progressRequests.removeIf(WatchSession::respondToProgressRequests);
     }
   }
 
@@ -442,7 +442,7 @@ public final class WatchHub implements EventSink {
     return limits;
   }
 
-  RevisionReads revisionReads() {
+  LargeRevisionReads revisionReads() {
     return revisionReads;
   }
 
@@ -518,7 +518,7 @@ public final class WatchHub implements EventSink {
   /** Removes a watcher that is about to close. */
   void watcherClosing(Watcher watcher) {
     removeFromTree(watcher);
-    watcher.holder().release(limits.watcherMemory(), watcher.spec().heapBytes());
+    watcher.client().release(limits.watcherMemory(), watcher.spec().heapBytes());
     watcherCount.decrementAndGet();
     if (watcher.spec().prevKv()) {
       prevKvCount.decrementAndGet();
@@ -526,7 +526,7 @@ public final class WatchHub implements EventSink {
   }
 
   /** Responds to a session's progress requests as soon as the hub reaches their revision. */
-  void answerProgressLater(WatchSession session) {
+  void sendProgressLater(WatchSession session) {
     if (!progressRequests.contains(session)) {
       progressRequests.add(session);
     }

@@ -78,7 +78,7 @@ public record WatchLimits(
         maxRequestBytes + Limits.MESSAGE_OVERHEAD_BYTES,
         progressNotifyNs,
         1024,
-        resources.smaller(32L << 20, 16),
+        resources.capToHeapFraction(32L << 20, 16),
         8192,
         4L << 20,
         4096,
@@ -86,7 +86,8 @@ public record WatchLimits(
         1000,
         1L << 20,
         20_000,
-        resources.smaller(Limits.WATCH_REVISION_BYTES, Limits.WATCH_REVISION_BYTES_HEAP_PART),
+        resources.capToHeapFraction(
+            Limits.WATCH_REVISION_BYTES, Limits.WATCH_REVISION_BYTES_HEAP_PART),
         resources.countInHeap(32, Long.BYTES),
         2);
   }

@@ -4,7 +4,7 @@ import io.mooring.api.error.MooringError;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.mvcc.KeyRange;
 import it.unimi.dsi.fastutil.longs.Long2ObjectLinkedOpenHashMap;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class WatchSession {
 
   private final WatchHub hub;
-  private final Outbox outbox;
+  private final SessionOutbox outbox;
   private final WatchResponses responses;
   private final Long2ObjectLinkedOpenHashMap<Watcher> watchers =
       new Long2ObjectLinkedOpenHashMap<>();
@@ -42,14 +42,14 @@ public final class WatchSession {
   WatchSession(
       WatchHub hub, WatchStream stream, WatchResponses responses, long progressIntervalNs) {
     this.hub = hub;
-    this.outbox = new Outbox(hub, stream, responses, this::drained);
+    this.outbox = new SessionOutbox(hub, stream, responses, this::onDrained);
     this.responses = responses;
     this.progressIntervalNs = progressIntervalNs;
   }
 
   /** Creates a watcher on behalf of the member itself. */
   public void create(WatchSpec spec) {
-    if (!tryCreate(spec, Holder.MEMBER)) {
+    if (!tryCreate(spec, ClientIdentity.MEMBER)) {
       reject(MooringError.TOO_MANY_WATCHERS.error().text());
     }
   }
@@ -60,15 +60,15 @@ public final class WatchSession {
    *
    * @return false if the client cannot get memory for the watcher, in which case nothing is written
    */
-  public boolean tryCreate(WatchSpec spec, Holder holder) {
+  public boolean tryCreate(WatchSpec spec, ClientIdentity holder) {
     Check.that(!closed, "a watcher was created on a closed stream");
-    String refusal = refusal(spec);
-    if (refusal != null) {
-      reject(refusal);
+    String rejection = validate(spec);
+    if (rejection != null) {
+      reject(rejection);
       return true;
     }
     if (!holder.tryAcquire(hub.limits().watcherMemory(), spec.heapBytes())) {
-      holder.refused(BackPressure.Reason.WATCHERS);
+      holder.recordRejection(BackPressure.Reason.WATCHERS);
       return false;
     }
     long id = spec.watchId() == 0 ? nextFreeId() : spec.watchId();
@@ -96,7 +96,7 @@ public final class WatchSession {
     return true;
   }
 
-  private @Nullable String refusal(WatchSpec spec) {
+  private @Nullable String validate(WatchSpec spec) {
     if (spec.startRevision() < 0) {
       return "etcdserver: mvcc: required revision has been compacted";
     }
@@ -165,9 +165,9 @@ public final class WatchSession {
     progressRequestCount++;
     progressRevision = hub.currentRevision();
     if (hub.isDelivered(progressRevision)) {
-      answerProgressRequests();
+      respondToProgressRequests();
     } else {
-      hub.answerProgressLater(this);
+      hub.sendProgressLater(this);
     }
   }
 
@@ -176,7 +176,7 @@ public final class WatchSession {
    *
    * @return true if no requests are left waiting
    */
-  boolean answerProgressRequests() {
+  boolean respondToProgressRequests() {
     if (!hub.isDelivered(progressRevision) && !closed) {
       return false;
     }
@@ -238,7 +238,7 @@ public final class WatchSession {
   }
 
   /** Resumes the blocked watchers, because the stream is no longer full. */
-  public void drained() {
+  public void onDrained() {
     outbox.resume();
     if (!closed && !blocked.isEmpty()) {
       List<Watcher> waiting = blocked;
@@ -289,7 +289,7 @@ public final class WatchSession {
 
   private void closeWatcher(Watcher watcher) {
     hub.watcherClosing(watcher);
-    watcher.leaveTrees(Watcher.State.CLOSED);
+    watcher.detach(Watcher.State.CLOSED);
   }
 
   /** Returns the number of control responses that are waiting for a large response to finish. */
@@ -306,7 +306,7 @@ public final class WatchSession {
     return client;
   }
 
-  Outbox outbox() {
+  SessionOutbox outbox() {
     return outbox;
   }
 
@@ -316,7 +316,7 @@ public final class WatchSession {
    * @param pin protects the revision; closed once the share has been sent
    */
   void sendLarge(RevisionShares.Share share, PinRegistry.@Nullable Pin pin) {
-    share.watcher.leaveTrees(Watcher.State.SENDING);
+    share.watcher.detach(Watcher.State.SENDING);
     outbox.add(new LargeResponse(hub, responses, share, pin));
   }
 
@@ -325,7 +325,7 @@ public final class WatchSession {
    * group.
    */
   void block(Watcher watcher) {
-    watcher.leaveTrees(Watcher.State.BLOCKED);
+    watcher.detach(Watcher.State.BLOCKED);
     blocked.add(watcher);
   }
 
@@ -334,7 +334,7 @@ public final class WatchSession {
    * a group. As in etcd, its ID remains in use.
    */
   void cancelCompacted(Watcher watcher, long compactRevision) {
-    watcher.leaveTrees(Watcher.State.COMPACTED);
+    watcher.detach(Watcher.State.COMPACTED);
     outbox.write(responses.compacted(watcher.id(), compactRevision));
   }
 }

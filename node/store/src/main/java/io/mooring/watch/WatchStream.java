@@ -7,7 +7,7 @@ public interface WatchStream {
 
   /**
    * Returns whether the client is reading too slowly. Control messages may still be written, but
-   * events wait in the engine until {@link WatchSession#drained} is called.
+   * events wait in the engine until {@link WatchSession#onDrained} is called.
    */
   boolean full();
 

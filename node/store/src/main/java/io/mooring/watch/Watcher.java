@@ -2,7 +2,7 @@ package io.mooring.watch;
 
 import io.mooring.apply.ChangeEvent;
 import io.mooring.base.Check;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +46,7 @@ final class Watcher {
   private final WatchSession session;
   private final long id;
   private final WatchSpec spec;
-  private final Holder holder;
+  private final ClientIdentity client;
   private final ArrayList<SharedEvent> pending = new ArrayList<>(1);
   private State state = State.CLOSED;
   private long minRevision;
@@ -55,8 +55,8 @@ final class Watcher {
   private KeyRangeTree.@Nullable Entry<Watcher> treeEntry;
   private CatchUp.@Nullable Group group;
 
-  Watcher(WatchSession session, long id, WatchSpec spec, Holder holder, long minRevision) {
-    this.holder = holder;
+  Watcher(WatchSession session, long id, WatchSpec spec, ClientIdentity client, long minRevision) {
+    this.client = client;
     this.session = session;
     this.id = id;
     this.spec = spec;
@@ -75,8 +75,8 @@ final class Watcher {
     return spec;
   }
 
-  Holder holder() {
-    return holder;
+  ClientIdentity client() {
+    return client;
   }
 
   State state() {
@@ -187,7 +187,7 @@ final class Watcher {
   }
 
   /** Moves to a state in which the watcher is not in any tree. */
-  void leaveTrees(State next) {
+  void detach(State next) {
     Check.that(
         next != State.SYNCED && next != State.CATCHING_UP,
         "a synced watcher, or one that catches up, must be in a tree");

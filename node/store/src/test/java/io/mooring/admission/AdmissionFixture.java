@@ -99,7 +99,7 @@ abstract class AdmissionFixture implements FakeConsensus {
   /** Lets so much time pass without a report that the other member counts as away. */
   void outliveReports() {
     for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME; i++) {
-      capacity.measured(ClusterCapacity.UNLIMITED, false, 0);
+      capacity.recordDiskMeasurement(ClusterCapacity.UNLIMITED, false, 0);
     }
   }
 

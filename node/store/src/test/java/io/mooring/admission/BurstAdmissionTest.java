@@ -36,7 +36,7 @@ class BurstAdmissionTest extends AdmissionFixture {
 
   @BeforeEach
   void open() {
-    open(heapEngine(), LIMIT_KEYS * Estimate.heapOfDelete("k/00000".length(), true));
+    open(heapEngine(), LIMIT_KEYS * CostEstimate.deleteHeapBytes("k/00000".length(), true));
     apply(grant(LEASE, 60));
   }
 

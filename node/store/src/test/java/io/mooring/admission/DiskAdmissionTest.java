@@ -55,13 +55,13 @@ class DiskAdmissionTest extends AdmissionFixture {
   }
 
   private void measured(long bytes) {
-    capacity.measured(bytes, true, machine.appliedIndex());
+    capacity.recordDiskMeasurement(bytes, true, machine.appliedIndex());
   }
 
   private void assertApplied(Command command) {
     Future<Outcome> outcome = send(command);
     assertThat(outcome.cause()).isNull();
-    assertThat(outcome.result().refusal()).isNull();
+    assertThat(outcome.result().rejection()).isNull();
   }
 
   private void assertRefused(Command command, String advice) {
@@ -133,10 +133,10 @@ class DiskAdmissionTest extends AdmissionFixture {
   @Covers("S20")
   void aPutAboveTheDefaultSizeReservesItsSpace() {
     Command put = Commands.put("large", new byte[2 << 20], 0);
-    capacity.measured(20 << 20, false, machine.appliedIndex());
+    capacity.recordDiskMeasurement(20 << 20, false, machine.appliedIndex());
     assertApplied(put);
     assertRefused(put, "for this put");
-    capacity.measured(20 << 20, false, machine.appliedIndex());
+    capacity.recordDiskMeasurement(20 << 20, false, machine.appliedIndex());
     assertApplied(put);
   }
 
@@ -145,7 +145,7 @@ class DiskAdmissionTest extends AdmissionFixture {
   void theTombstoneOfAVeryLongKeyMustFitBeforeTheAlarmToo() {
     String key = "k".repeat(2 << 20);
     apply(Commands.put(key, ""));
-    capacity.measured(4 << 20, false, machine.appliedIndex());
+    capacity.recordDiskMeasurement(4 << 20, false, machine.appliedIndex());
     assertRefused(Commands.delete(key), "for this delete");
   }
 
@@ -193,10 +193,10 @@ class DiskAdmissionTest extends AdmissionFixture {
 
   @Test
   void measuresNothingWhileThereIsSpace() {
-    capacity.measured(SPACE_BYTES, false, 0);
+    capacity.recordDiskMeasurement(SPACE_BYTES, false, 0);
     assertApplied(Commands.put("key", "value"));
     assertApplied(Commands.delete("key"));
-    capacity.measured(1 << 20, false, 0);
+    capacity.recordDiskMeasurement(1 << 20, false, 0);
     assertApplied(Commands.deletePrefix("k/"));
     assertThat(measurements).isZero();
   }
@@ -220,9 +220,9 @@ class DiskAdmissionTest extends AdmissionFixture {
   }
 
   private void otherReports(long diskBytes) {
-    capacity.reported(
+    capacity.recordReport(
         OTHER_MEMBER,
-        capacity.own().toBuilder()
+        capacity.ownCapacity().toBuilder()
             .setDiskBytes(diskBytes)
             .setDiskIndex(machine.appliedIndex())
             .build());

@@ -30,8 +30,10 @@ class HeapAdmissionTest extends AdmissionFixture {
 
   private static final int KEY_BYTES = "a/0000".length();
   private static final int LIMIT_KEYS = 2_000;
-  private static final long LIMIT_BYTES = LIMIT_KEYS * Estimate.heapOfDelete(KEY_BYTES, false);
-  private static final long LEASED_KEYS = LIMIT_BYTES / Estimate.heapOfDelete(KEY_BYTES, true);
+  private static final long LIMIT_BYTES =
+      LIMIT_KEYS * CostEstimate.deleteHeapBytes(KEY_BYTES, false);
+  private static final long LEASED_KEYS =
+      LIMIT_BYTES / CostEstimate.deleteHeapBytes(KEY_BYTES, true);
   private static final String ALLOWED = "";
 
   @BeforeEach
@@ -131,8 +133,9 @@ class HeapAdmissionTest extends AdmissionFixture {
         TxnRequest.newBuilder()
             .addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "").getPut()))
             .build();
-    long puts = Estimate.logBytesWithin(LIMIT_BYTES / 2) / tinyPut.getSerializedSize();
-    assertThat(puts * Estimate.heapOfDelete(1, true)).isBetween(LIMIT_BYTES / 4, LIMIT_BYTES / 2);
+    long puts = CostEstimate.logBytesWithin(LIMIT_BYTES / 2) / tinyPut.getSerializedSize();
+    assertThat(puts * CostEstimate.deleteHeapBytes(1, true))
+        .isBetween(LIMIT_BYTES / 4, LIMIT_BYTES / 2);
   }
 
   @Test
@@ -166,10 +169,10 @@ class HeapAdmissionTest extends AdmissionFixture {
                 () -> ClusterCapacity.UNLIMITED,
                 SpaceQuota.NONE,
                 this::view)
-            .own();
-    capacity.reported(OTHER_MEMBER + 1, small);
+            .ownCapacity();
+    capacity.recordReport(OTHER_MEMBER + 1, small);
     assertThat(check(deletePrefix("a/"))).as("a stranger").isEqualTo(ALLOWED);
-    capacity.reported(OTHER_MEMBER, small);
+    capacity.recordReport(OTHER_MEMBER, small);
     outliveReports();
     assertThat(check(deletePrefix("a/")))
         .contains("at most " + LIMIT_KEYS / 2 + " keys", "limited by member 2");
@@ -177,7 +180,7 @@ class HeapAdmissionTest extends AdmissionFixture {
 
   private void lendAllBut(long bytes) {
     unlentBytes = bytes;
-    capacity.measured(ClusterCapacity.UNLIMITED, false, 0);
+    capacity.recordDiskMeasurement(ClusterCapacity.UNLIMITED, false, 0);
   }
 
   @Test
@@ -195,8 +198,8 @@ class HeapAdmissionTest extends AdmissionFixture {
 
   /** The clients of the other member have left a quarter of its memory for a revision. */
   private void reportBorrowed() {
-    capacity.reported(
-        OTHER_MEMBER, capacity.own().toBuilder().setRevisionBytes(LIMIT_BYTES / 4).build());
+    capacity.recordReport(
+        OTHER_MEMBER, capacity.ownCapacity().toBuilder().setRevisionBytes(LIMIT_BYTES / 4).build());
   }
 
   @Test
@@ -216,7 +219,7 @@ class HeapAdmissionTest extends AdmissionFixture {
       apply(leased);
     }
 
-    capacity.reported(OTHER_MEMBER, capacity.own());
+    capacity.recordReport(OTHER_MEMBER, capacity.ownCapacity());
     assertThat(check(deletePrefix("a/"))).isEqualTo(ALLOWED);
   }
 
@@ -232,7 +235,7 @@ class HeapAdmissionTest extends AdmissionFixture {
     assertThat(check(expiry(7))).isNotEqualTo(ALLOWED);
     assertThat(check(expiry(8))).isEqualTo(ALLOWED);
 
-    capacity.reported(OTHER_MEMBER, capacity.own());
+    capacity.recordReport(OTHER_MEMBER, capacity.ownCapacity());
     assertThat(check(expiry(7))).isEqualTo(ALLOWED);
   }
 
@@ -266,8 +269,8 @@ class HeapAdmissionTest extends AdmissionFixture {
 
     lendAllBut(16 << 20);
 
-    assertThat(capacity.own().getRevisionBytes()).isEqualTo(16 << 20);
-    assertThat(capacity.own().getRevisionLimitBytes()).isEqualTo(64 << 20);
+    assertThat(capacity.ownCapacity().getRevisionBytes()).isEqualTo(16 << 20);
+    assertThat(capacity.ownCapacity().getRevisionLimitBytes()).isEqualTo(64 << 20);
   }
 
   @Test
@@ -275,7 +278,7 @@ class HeapAdmissionTest extends AdmissionFixture {
     for (int i = 0; i < 30; i++) {
       apply(put("report", new byte[100_000], 0));
     }
-    assertThat(Estimate.reservedHeapBytes(view().engine().state())).isLessThan(1_000);
+    assertThat(CostEstimate.reservedHeapBytes(view().engine().state())).isLessThan(1_000);
   }
 
   @Test

@@ -118,8 +118,8 @@ class SpaceAlarmsTest {
     usedBytes = LARGE_QUOTA - 1;
     world.sim.advance(2 * LeaseWorld.SECOND);
     assertThat(raised()).as("too little space is free").contains(large.id);
-    usedBytes = LARGE_QUOTA - LARGE_QUOTA / SpaceAlarms.FREE_SHARE - 1;
-    world.sim.advance(SpaceAlarms.ROOM_NS / 2);
+    usedBytes = LARGE_QUOTA - LARGE_QUOTA / SpaceAlarms.CLEAR_MARGIN_DIVISOR - 1;
+    world.sim.advance(SpaceAlarms.CLEAR_DELAY_NS / 2);
     assertThat(raised()).as("an operator may disarm it").contains(large.id);
     world.sim.advance(2 * LeaseWorld.SECOND);
     assertThat(raised()).doesNotContain(large.id);
@@ -131,7 +131,7 @@ class SpaceAlarmsTest {
     defragmenting = true;
     world.sim.advance(2 * LeaseWorld.SECOND);
     defragmenting = false;
-    world.sim.advance(SpaceAlarms.ROOM_NS / 2);
+    world.sim.advance(SpaceAlarms.CLEAR_DELAY_NS / 2);
     assertThat(raised()).as("an operator may disarm it").contains(large.id);
     world.sim.advance(LeaseWorld.SECOND);
     assertThat(raised()).isEmpty();
@@ -141,7 +141,7 @@ class SpaceAlarmsTest {
   void aLongDefragmentationDoesNotBlockWrites() {
     raise(large.id);
     defragmenting = true;
-    world.sim.advance(SpaceAlarms.ROOM_WHILE_DEFRAGMENTING_NS + LeaseWorld.SECOND);
+    world.sim.advance(SpaceAlarms.DEFRAGMENTING_CLEAR_DELAY_NS + LeaseWorld.SECOND);
     assertThat(raised()).isEmpty();
   }
 

@@ -38,7 +38,7 @@ class StoreLimitTest extends AdmissionFixture {
   }
 
   private void report(long quotaBytes, long diskBytes) {
-    capacity.reported(
+    capacity.recordReport(
         OTHER_MEMBER,
         MemberCapacity.newBuilder()
             .setQuotaLimitBytes(quotaBytes)
@@ -61,7 +61,7 @@ class StoreLimitTest extends AdmissionFixture {
     report(100 * MIB, 50 * MIB);
     assertThat(capacity.storeLimit(0).bytes()).isEqualTo(50 * MIB);
     for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME; i++) {
-      capacity.measured(UNLIMITED, false, 0);
+      capacity.recordDiskMeasurement(UNLIMITED, false, 0);
     }
     assertThat(capacity.storeLimit(0).bytes()).isEqualTo(100 * MIB);
   }
@@ -77,7 +77,7 @@ class StoreLimitTest extends AdmissionFixture {
   @Test
   void underItsAlarmAMemberAsksForTheRoomThatEndsIt() {
     apply(SpaceAlarms.command(MEMBER, AlarmAction.ACTIVATE));
-    capacity.measured(UNLIMITED, false, 0);
+    capacity.recordDiskMeasurement(UNLIMITED, false, 0);
     assertThat(capacity.storeLimit(0).bytes()).isEqualTo(150 * MIB);
   }
 
@@ -85,7 +85,7 @@ class StoreLimitTest extends AdmissionFixture {
   void anOperatorsAlarmCostsNoHistory() {
     grow("a");
     apply(SpaceAlarms.command(77, AlarmAction.ACTIVATE));
-    capacity.measured(UNLIMITED, false, 0);
+    capacity.recordDiskMeasurement(UNLIMITED, false, 0);
     assertThat(capacity.storeLimit(0).bytes()).isEqualTo(160 * MIB);
   }
 
@@ -103,15 +103,16 @@ class StoreLimitTest extends AdmissionFixture {
     SpaceQuota quota = new SpaceQuota(0, 64 * MIB, new ClientShares(ledger, () -> 100));
     long idleLimitBytes = quota.limitBytes(view());
     ledger.account(MemoryUse.WATCHERS).acquire(ledger.poolBytes() + 16 * MIB);
-    capacity.reported(
+    capacity.recordReport(
         OTHER_MEMBER,
-        new ClusterCapacity(OTHER_MEMBER, 64 * MIB, () -> 8 * MIB, quota, this::view).own());
+        new ClusterCapacity(OTHER_MEMBER, 64 * MIB, () -> 8 * MIB, quota, this::view)
+            .ownCapacity());
     assertThat(capacity.storeLimit(0).bytes()).isLessThan(idleLimitBytes);
-    assertThat(capacity.smallest().limitsDeletes()).isTrue();
+    assertThat(capacity.limits().limitsDeletes()).isTrue();
 
     outliveReports();
 
     assertThat(capacity.storeLimit(0).bytes()).isEqualTo(idleLimitBytes);
-    assertThat(capacity.smallest().limitsDeletes()).isFalse();
+    assertThat(capacity.limits().limitsDeletes()).isFalse();
   }
 }

@@ -48,7 +48,7 @@ class TableLimitsTest extends AdmissionFixture {
             .hasMessageContaining(error);
         return i - 1;
       }
-      assertThat(outcome.result().refusal()).isNull();
+      assertThat(outcome.result().rejection()).isNull();
     }
     throw new AssertionError("no command was rejected");
   }
@@ -56,7 +56,7 @@ class TableLimitsTest extends AdmissionFixture {
   private void assertAccepted(Command command) {
     Future<Outcome> outcome = send(command);
     assertThat(outcome.cause()).isNull();
-    assertThat(outcome.result().refusal()).isNull();
+    assertThat(outcome.result().rejection()).isNull();
   }
 
   private static Command grant(int id) {
@@ -85,14 +85,16 @@ class TableLimitsTest extends AdmissionFixture {
     assertAccepted(grant(1));
     assertThat(send(grant(-1)).failed()).isTrue();
     assertThat(
-            admission.propose(loop, grant(-1), Long.MAX_VALUE, null, Reserve.Claim.REMOVAL).cause())
+            admission
+                .propose(loop, grant(-1), Long.MAX_VALUE, null, NoSpaceBypass.Claim.REMOVAL)
+                .cause())
         .as("a lease that takes an instance out of service")
         .isNull();
   }
 
   @Test
   void theSmallestHeapSetsTheLimitEvenIfItsMemberIsDown() {
-    capacity.reported(OTHER_MEMBER, reportOfHalfTheHeap().build());
+    capacity.recordReport(OTHER_MEMBER, reportOfHalfTheHeap().build());
     outliveReports();
     assertThat(fill(30_000, TableLimitsTest::grant, "limited by member 2"))
         .isEqualTo(LEASE_LIMIT / 2);
@@ -100,7 +102,7 @@ class TableLimitsTest extends AdmissionFixture {
 
   @Test
   void aStoreOnTheHeapCountsLeasesAgainstItsOwnLimit() {
-    capacity.reported(OTHER_MEMBER, reportOfHalfTheHeap().setIdleHeapResident(true).build());
+    capacity.recordReport(OTHER_MEMBER, reportOfHalfTheHeap().setIdleHeapResident(true).build());
     assertThat(fill(30_000, TableLimitsTest::grant, "leases")).isEqualTo(LEASE_LIMIT);
   }
 
@@ -117,17 +119,17 @@ class TableLimitsTest extends AdmissionFixture {
       apply(grant(id));
     }
     capacity.measureHeap();
-    assertThat(capacity.own().getRevisionBytes()).isEqualTo(REVISION_BYTES);
+    assertThat(capacity.ownCapacity().getRevisionBytes()).isEqualTo(REVISION_BYTES);
     for (int id = 4097; id <= 8192; id++) {
       apply(grant(id));
     }
     capacity.measureHeap();
-    assertThat(capacity.own().getRevisionBytes()).isEqualTo(REVISION_BYTES - MIB);
+    assertThat(capacity.ownCapacity().getRevisionBytes()).isEqualTo(REVISION_BYTES - MIB);
   }
 
   @Test
   void clientsThatHaveBorrowedTheHeapLeaveAMinimumForLeases() {
-    capacity.reported(OTHER_MEMBER, reportOfHalfTheHeap().setRevisionBytes(MIB / 2).build());
+    capacity.recordReport(OTHER_MEMBER, reportOfHalfTheHeap().setRevisionBytes(MIB / 2).build());
     assertThat(fill(30_000, TableLimitsTest::grant, "clients and 4096 leases")).isEqualTo(4096);
   }
 

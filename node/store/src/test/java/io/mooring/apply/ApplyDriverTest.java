@@ -112,7 +112,7 @@ class ApplyDriverTest {
     fixture.run();
     StateHash.Checkpoint checkpoint = fixture.driver.view().hashCheckpoint();
     CheckState.Builder check =
-        CheckState.newBuilder().setMember(0x77).setConstruction(StateHash.CONSTRUCTION);
+        CheckState.newBuilder().setMember(0x77).setConstruction(StateHash.HASH_VERSION);
     check.setIndex(checkpoint.index()).setHash(checkpoint.hash());
     Future<Outcome> equal = fixture.add(Command.newBuilder().setCheckState(check).build());
     fixture.run();
@@ -192,7 +192,7 @@ class ApplyDriverTest {
   void aRefusedEntryMovesTheAppliedIndex() {
     Future<Outcome> refused = fixture.add(compact(99));
     fixture.run();
-    assertThat(refused.result().refusal()).isEqualTo(EtcdError.FUTURE_REVISION);
+    assertThat(refused.result().rejection()).isEqualTo(EtcdError.FUTURE_REVISION);
     assertThat(fixture.engine.state().appliedIndex()).isEqualTo(1);
     assertThat(fixture.engine.state().revision()).isEqualTo(1);
   }
@@ -294,13 +294,13 @@ class ApplyDriverTest {
     fixture.scheduler.advance(1_000_000_000);
     // The compact revision changes at once, but the pin prevents the removal.
     assertThat(fixture.driver.view().compactRevision()).isEqualTo(4);
-    assertThat(future.result().refusal()).isEqualTo(EtcdError.FUTURE_REVISION);
+    assertThat(future.result().rejection()).isEqualTo(EtcdError.FUTURE_REVISION);
     assertThat(compaction.isComplete()).isFalse();
     assertThat(late.isComplete()).isFalse();
     pin.close(); // no write follows, as in a store that is full
     fixture.scheduler.advance(1_000_000_000);
-    assertThat(compaction.result().refusal()).isNull();
-    assertThat(late.result().refusal()).isEqualTo(EtcdError.COMPACTED);
+    assertThat(compaction.result().rejection()).isNull();
+    assertThat(late.result().rejection()).isEqualTo(EtcdError.COMPACTED);
     assertThat(fixture.fatals).isEmpty();
   }
 
@@ -319,7 +319,7 @@ class ApplyDriverTest {
     ApplyDriver driver = fixture.newDriver((MvccEngine) counting);
     fixture.scheduler.advance(1_000_000_000);
     assertThat(asked).hasValue(0);
-    driver.wrote();
+    driver.onEngineFlushed();
     fixture.scheduler.advance(1_000_000_000);
     assertThat(asked).hasPositiveValue();
   }

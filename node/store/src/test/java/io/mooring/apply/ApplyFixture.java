@@ -15,7 +15,7 @@ import io.mooring.machine.Membership;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.raft.AppliedListener;
-import io.mooring.raft.Committed;
+import io.mooring.raft.CommittedBatch;
 import io.mooring.raft.core.Entry;
 import io.mooring.simulated.SimScheduler;
 import io.mooring.simulated.SimScheduler.SimLoop;
@@ -122,7 +122,7 @@ public final class ApplyFixture {
 
   /** Passes all added entries to the driver as one committed batch, without running anything. */
   void send() {
-    driver.apply(new Committed(List.copyOf(entries), new ArrayList<>(replies)));
+    driver.apply(new CommittedBatch(List.copyOf(entries), new ArrayList<>(replies)));
     entries.clear();
     replies.clear();
   }

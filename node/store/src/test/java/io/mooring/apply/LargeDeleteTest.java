@@ -23,7 +23,7 @@ import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.hash.StateHash;
-import io.mooring.read.StoreFigures;
+import io.mooring.read.StoreStats;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import io.vertx.core.Future;
 import java.nio.file.Path;
@@ -124,7 +124,7 @@ class LargeDeleteTest {
     for (int i = 0; i <= LargeDeleteDriver.MAX_DELETES; i++) {
       Future<Outcome> delete = fixture.add(deletePrefix("a/"));
       fixture.run();
-      assertThat(delete.result().refusal()).isEqualTo(EtcdError.CORRUPT_CLUSTER);
+      assertThat(delete.result().rejection()).isEqualTo(EtcdError.CORRUPT_CLUSTER);
     }
     assertThat(keysInView()).isEqualTo(KEYS);
 
@@ -206,9 +206,9 @@ class LargeDeleteTest {
         fixture.add(
             Command.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(1)).build());
     fixture.run();
-    assertThat(revoke.result().refusal()).isNull();
+    assertThat(revoke.result().rejection()).isNull();
     assertThat(keysInView()).isEqualTo(3 * KEYS);
-    assertThat(StoreFigures.of(fixture.driver.view()).allocatedBytes())
+    assertThat(StoreStats.of(fixture.driver.view()).allocatedBytes())
         .as("the reported size is still that of the memory engine's heap")
         .isEqualTo(Math.max(4096, fixture.engine.stats().heapBytes()));
     ExpireLeases.Builder second =
@@ -243,7 +243,7 @@ class LargeDeleteTest {
   void aSnapshotAndAStopWaitForTheRealEngine() {
     fixture.add(deletePrefix("a/"));
     fixture.run();
-    Future<ViewSnapshot> frozen = fixture.driver.freeze(fixture.client);
+    Future<ViewSnapshot> frozen = fixture.driver.takeSnapshot(fixture.client);
     Future<Outcome> put = fixture.add(put("c", "v"));
     fixture.run();
     assertThat(put.isComplete()).as("writes do not wait for the snapshot").isTrue();
@@ -284,7 +284,7 @@ class LargeDeleteTest {
     finish();
     fixture.scheduler.advance(1_000_000_000);
 
-    assertThat(compaction.result().refusal()).isNull();
+    assertThat(compaction.result().rejection()).isNull();
     assertThat(fixture.engine.reclaimedRevision()).isEqualTo(FILLED + 2);
   }
 

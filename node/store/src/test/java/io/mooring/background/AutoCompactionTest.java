@@ -104,8 +104,8 @@ class AutoCompactionTest {
   }
 
   private AutoCompaction restart(long retentionNs) {
-    SampleFile file =
-        new SampleFile(
+    CompactionSampleFile file =
+        new CompactionSampleFile(
             directory.resolve("revisions"),
             Files::write,
             task -> {

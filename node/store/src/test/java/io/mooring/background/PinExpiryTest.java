@@ -35,7 +35,7 @@ class PinExpiryTest {
     AtomicLong roomBytes = new AtomicLong(400);
     PinRegistry.Pin old = pins.pin(7, "test", Long.MAX_VALUE);
     PinRegistry.Pin recent = pins.pin(10, "test", Long.MAX_VALUE);
-    expiry.withinSpace(() -> 10, roomBytes::get);
+    expiry.withSpaceLimit(() -> 10, roomBytes::get);
     expiry.start();
     scheduler.advance(SECOND_NS);
     roomBytes.set(100);
@@ -50,7 +50,7 @@ class PinExpiryTest {
   @Test
   void aStoreThatIsFullAlreadyKeepsItsPins() {
     PinRegistry.Pin backup = pins.pin(7, "test", Long.MAX_VALUE);
-    expiry.withinSpace(() -> 10, () -> -100);
+    expiry.withSpaceLimit(() -> 10, () -> -100);
     expiry.start();
     scheduler.advance(60 * SECOND_NS);
     assertThat(backup.broken()).isFalse();

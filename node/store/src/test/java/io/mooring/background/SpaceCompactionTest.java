@@ -13,7 +13,7 @@ import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.Command;
-import io.mooring.base.Dangers;
+import io.mooring.base.HealthWarnings;
 import io.mooring.lease.LeaseWorld;
 import io.mooring.raft.Proposals;
 import io.vertx.core.Future;
@@ -33,10 +33,10 @@ class SpaceCompactionTest {
 
   @TempDir Path directory;
 
-  private final Dangers dangers = new Dangers();
+  private final HealthWarnings dangers = new HealthWarnings();
   private LeaseWorld world;
   private LeaseWorld.Member member;
-  private HistoryReach reach;
+  private HistoryAge reach;
   private HistoryBudget budget;
   private long limitBytes = LIMIT_BYTES;
   private long largestBytes;
@@ -64,7 +64,7 @@ class SpaceCompactionTest {
   }
 
   private void start(Proposals proposals) {
-    reach = new HistoryReach(member.loop, member.clock, member::view, dangers);
+    reach = new HistoryAge(member.loop, member.clock, member::view, dangers);
     budget =
         new HistoryBudget(
             member.loop,
@@ -78,7 +78,7 @@ class SpaceCompactionTest {
             () -> putBytes);
     reach.start();
     AutoCompaction.byRevision(member.loop, member.clock, member, proposals, member.id, 0)
-        .within(budget)
+        .withBudget(budget)
         .reportingTo(reach)
         .start();
   }

@@ -56,7 +56,7 @@ class StoreScansTest {
               task -> !readersBusy && reads.add(task),
               member.pins(),
               directory);
-      Future<OutgoingDatabase> opened = scans.database(loop, member.view(), "3.7.0", () -> false);
+      Future<OutgoingBackup> opened = scans.startBackup(loop, member.view(), "3.7.0", () -> false);
       while (!opened.isComplete()) {
         read();
       }
@@ -76,7 +76,7 @@ class StoreScansTest {
   /** A member that is far behind gets the whole state from its leader, in a new engine. */
   @Test
   void theErrorSaysWhyASnapshotEnds(@TempDir Path directory) throws Exception {
-    Future<OutgoingDatabase> opened;
+    Future<OutgoingBackup> opened;
     try (DirectConsensus member = new DirectConsensus(directory)) {
       StoreScans scans =
           new StoreScans(
@@ -85,12 +85,12 @@ class StoreScansTest {
               reads::add,
               member.pins(),
               directory);
-      opened = scans.database(loop, member.view(), "3.7.0", () -> false);
+      opened = scans.startBackup(loop, member.view(), "3.7.0", () -> false);
       while (!opened.isComplete()) {
         read();
       }
     }
-    Future<OutgoingDatabase.Batch> next;
+    Future<OutgoingBackup.Batch> next;
     do { // the first pages may have been ready before
       next = opened.result().next();
       read();
@@ -198,7 +198,7 @@ class StoreScansTest {
     AuthCommand.Builder auth = AuthCommand.newBuilder();
     TextFormat.merge(text, auth);
     Command command = Command.newBuilder().setAuth(auth).build();
-    assertThat(member.applyNow(command).refusal()).as(text).isNull();
+    assertThat(member.applyNow(command).rejection()).as(text).isNull();
   }
 
   private static AuthTable restoreAuth(Path file, Path target) throws IOException {
@@ -220,11 +220,11 @@ class StoreScansTest {
     StoreScans scans =
         new StoreScans(
             Resources.PROCESS, new MemoryAccount(128 << 20), reads::add, member.pins(), directory);
-    Future<OutgoingDatabase> opened = scans.database(loop, member.view(), "3.7.0", () -> false);
+    Future<OutgoingBackup> opened = scans.startBackup(loop, member.view(), "3.7.0", () -> false);
     Path file = directory.resolve("snapshot.db");
-    try (OutgoingDatabase database = resultOf(opened);
+    try (OutgoingBackup database = resultOf(opened);
         OutputStream out = Files.newOutputStream(file)) {
-      OutgoingDatabase.Batch batch;
+      OutgoingBackup.Batch batch;
       do {
         batch = resultOf(database.next());
         for (WireBuffer message : batch.messages()) {
@@ -264,10 +264,10 @@ class StoreScansTest {
         List<Future<KvHash>> hashes = new ArrayList<>();
         AtomicBoolean ended = new AtomicBoolean();
         for (int i = 0; i < Limits.STORE_SCANS; i++) {
-          hashes.add(scans.hash(loop, member.view(), 0, ended::get));
+          hashes.add(scans.hashKv(loop, member.view(), 0, ended::get));
         }
         assertThat(hashes).noneMatch(Future::failed);
-        assertThat(scans.hash(loop, member.view(), 0, ended::get).cause())
+        assertThat(scans.hashKv(loop, member.view(), 0, ended::get).cause())
             .isSameAs(Reason.STORE_SCANS.exception());
 
         ended.set(abandoned);

@@ -83,7 +83,7 @@ class ComparisonDecisionTest {
       }
     }
 
-    assertThat(ComparisonDecision.conclude(1, cluster, Dispute.NONE, 1, hashes).verdict())
+    assertThat(ComparisonDecision.conclude(1, cluster, HashMismatch.NONE, 1, hashes).verdict())
         .isEqualTo(expected);
   }
 
@@ -93,7 +93,7 @@ class ComparisonDecisionTest {
       long index, ComparisonDecision.Verdict expected) {
     Cluster cluster = new Cluster(List.of(1L, 2L), Set.of(), Set.of(), false);
     CompareAnswer same = CompareAnswer.getDefaultInstance();
-    Dispute before = new Dispute(2048, Map.of(2L, false));
+    HashMismatch before = new HashMismatch(2048, Map.of(2L, false));
 
     assertThat(
             ComparisonDecision.conclude(1, cluster, before, index, Map.of(1L, same, 2L, same))

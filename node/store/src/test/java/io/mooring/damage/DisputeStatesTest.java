@@ -128,7 +128,7 @@ class DisputeStatesTest {
     boolean flawed;
     boolean verified;
     boolean replaced;
-    Dispute dispute = Dispute.NONE;
+    HashMismatch dispute = HashMismatch.NONE;
     final Set<Long> refused = new HashSet<>();
 
     /** Those that it has seen dissent after their verification, kept apart from the rules. */
@@ -200,7 +200,7 @@ class DisputeStatesTest {
     private boolean allAgree() {
       char hash = members.get(0).hash;
       return those(Presence.RUNNING).size() == members.size()
-          && members.stream().allMatch(it -> it.hash == hash && !it.dispute.isOpen());
+          && members.stream().allMatch(it -> it.hash == hash && !it.dispute.isUnresolved());
     }
 
     private void strike(Member victim, Event event) {
@@ -239,14 +239,15 @@ class DisputeStatesTest {
       noteOpponents(member, running);
       Conclusion conclusion =
           ComparisonDecision.conclude(member.id, cluster, member.dispute, index, hashes);
-      member.dispute = conclusion.dispute();
+      member.dispute = conclusion.hashMismatch();
       switch (conclusion.verdict()) {
         case CONFIRMED -> member.inherited = false;
         case OUTVOTED -> member.presence = Presence.MARKED;
         case NO_MAJORITY -> alarmed = true;
         case UNOPPOSED, DISPUTED -> {}
       }
-      if (member.dispute.isOpen() || running.stream().anyMatch(it -> it.hash != member.hash)) {
+      if (member.dispute.isUnresolved()
+          || running.stream().anyMatch(it -> it.hash != member.hash)) {
         member.verified = !member.flawed;
         member.presence = member.flawed ? Presence.MARKED : member.presence;
       }
@@ -263,7 +264,7 @@ class DisputeStatesTest {
     }
 
     private void offer(Member helper, Member receiver) {
-      if (helper.dispute.isOpen()) {
+      if (helper.dispute.isUnresolved()) {
         if (receiver.presence == Presence.LAGGING) {
           helper.refused.add(receiver.id);
         }
@@ -277,7 +278,7 @@ class DisputeStatesTest {
         receiver.replaced = true;
         receiver.flawed = false;
         receiver.verified = false;
-        receiver.dispute = Dispute.NONE;
+        receiver.dispute = HashMismatch.NONE;
         receiver.opponents.clear();
       }
     }

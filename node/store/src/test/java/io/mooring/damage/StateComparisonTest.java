@@ -54,7 +54,7 @@ class StateComparisonTest {
 
     assertThat(stopped).containsExactly(1L);
     assertThat(alarms).isEmpty();
-    assertThat(comparisons.get(2L).admitsSnapshot(1)).isTrue();
+    assertThat(comparisons.get(2L).maySendSnapshot(1)).isTrue();
   }
 
   @Test
@@ -63,11 +63,11 @@ class StateComparisonTest {
     silence(2);
     comparisons.get(1L).stop();
     start(first);
-    assertThat(comparisons.get(1L).isDisputed()).isTrue();
+    assertThat(comparisons.get(1L).hasMismatch()).isTrue();
 
     scheduler.advance(TimeUnit.SECONDS.toNanos(20));
 
-    assertThat(comparisons.get(1L).undecidedDispute().dissenters()).containsOnlyKeys(2L);
+    assertThat(comparisons.get(1L).reportedMismatch().dissenters()).containsOnlyKeys(2L);
     assertThat(alarms).isEmpty();
   }
 
@@ -75,7 +75,7 @@ class StateComparisonTest {
   void aRefusedSnapshotLeadsToTheAlarm() {
     startDisputeBesideASilentVoter();
 
-    assertThat(comparisons.get(1L).admitsSnapshot(3)).isFalse();
+    assertThat(comparisons.get(1L).maySendSnapshot(3)).isFalse();
     scheduler.advance(TimeUnit.SECONDS.toNanos(2));
 
     assertThat(alarms).contains(1L);
@@ -132,11 +132,11 @@ class StateComparisonTest {
 
   /** Passes one checkpoint a second. */
   private final class Replica
-      implements FakeConsensus, StateComparison.Calls, StateComparison.Store {
+      implements FakeConsensus, StateComparison.CompareRpcs, StateComparison.StoreMetadata {
     private final long id;
     private final long hash;
     private final long beginNs;
-    private Dispute dispute = Dispute.NONE;
+    private HashMismatch dispute = HashMismatch.NONE;
 
     Replica(long id, long hash, int lagSeconds) {
       this.id = id;
@@ -163,7 +163,7 @@ class StateComparisonTest {
           LeaseTable.EMPTY,
           AlarmTable.EMPTY,
           members,
-          AuthTable.OFF,
+          AuthTable.DISABLED,
           checkpoints);
     }
 
@@ -173,7 +173,7 @@ class StateComparisonTest {
           request.toBuilder().setGreeting(PeerGreeting.newBuilder().setFrom(id)).build();
       return silent.contains(memberId)
           ? Future.failedFuture("silent")
-          : Future.succeededFuture(comparisons.get(memberId).answer(greeted));
+          : Future.succeededFuture(comparisons.get(memberId).respond(greeted));
     }
 
     @Override
@@ -185,12 +185,12 @@ class StateComparisonTest {
     public void confirm(long index) {}
 
     @Override
-    public Dispute storedDispute() {
+    public HashMismatch storedHashMismatch() {
       return dispute;
     }
 
     @Override
-    public void store(Dispute changed) {
+    public void store(HashMismatch changed) {
       dispute = changed;
     }
 

@@ -82,8 +82,8 @@ class PermissionFuzzTest {
               .setRangeEnd(rangeEnd(random)));
     }
     AuthTable table =
-        AuthTable.OFF
-            .with(AuthTable.OFF.state().toBuilder().setEnabled(true).build())
+        AuthTable.DISABLED
+            .with(AuthTable.DISABLED.state().toBuilder().setEnabled(true).build())
             .with(role.build())
             .with(
                 UserRecord.newBuilder()

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.machine.Commands;
+import io.mooring.outage.DeferralPolicy;
+import io.mooring.outage.FailureRatio;
 import io.mooring.outage.GuardedPrefix;
-import io.mooring.outage.HoldPolicy;
-import io.mooring.outage.Loss;
 import io.mooring.read.LeaseKeysReader;
 import io.vertx.core.Future;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ class ExpiryGuardTest {
   private static final int INSTANCES = 20;
   private static final int LEASES = 5 * INSTANCES;
   private static final int MIN_LEASES = 10;
-  private static final int RETURN_SECONDS = (int) (Loss.RETURN_NS / SECOND);
+  private static final int RETURN_SECONDS = (int) (FailureRatio.RECONNECT_NS / SECOND);
 
   private static final LongPredicate NONE = upTo(0);
   private static final LongPredicate ONE_SERVICE = upTo(INSTANCES);
@@ -66,10 +66,11 @@ class ExpiryGuardTest {
               this::offerRead,
               member::view,
               prefixes,
-              (snapshot, leased) -> HoldPolicy.Kind.LEASE);
+              (snapshot, leased) -> DeferralPolicy.Kind.LEASE);
       if (!rule.equals("off")) {
         int percent = prefixes.isEmpty() ? Integer.parseInt(rule) : 0;
-        member.expiry.enableGuard(new GuardSettings(percent, MIN_LEASES, keys, member.outages));
+        member.expiry.enableGuard(
+            new ExpiryGuardSettings(percent, MIN_LEASES, keys, member.outages));
       }
     }
     world.lead(1);

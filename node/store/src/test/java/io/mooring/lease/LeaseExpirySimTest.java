@@ -138,7 +138,7 @@ class LeaseExpirySimTest {
               .with(LeaseTiming::checkpointNs, (2 + random.nextInt(20)) * SECOND)
               .with(LeaseTiming::checkpointLeases, 1 + random.nextInt(5))
               .with(LeaseTiming::checkpointTtlSeconds, random.nextInt(60))
-              .with(LeaseTiming::turnLeases, 1 + random.nextInt(4))
+              .with(LeaseTiming::leasesPerTask, 1 + random.nextInt(4))
               .with(LeaseTiming::maxWaiting, random.nextBoolean() ? 1000 : 2 + random.nextInt(4))
               .build();
       world.member(timing);
@@ -227,7 +227,7 @@ class LeaseExpirySimTest {
         assertThat(world.view().leases().contains(id)).as("L6 %d", id).isFalse();
       } else {
         expiry
-            .gone(world.client, id, world.term)
+            .awaitRevocation(world.client, id, world.term)
             .onSuccess(
                 gone -> assertThat(world.view().leases().contains(id)).as("L6 %d", id).isFalse());
       }
@@ -242,7 +242,7 @@ class LeaseExpirySimTest {
             .propose(world.client, revoke, world.sim.nowNs() + SECOND)
             .onSuccess(
                 outcome -> {
-                  if (outcome.refusal() == null) {
+                  if (outcome.rejection() == null) {
                     revoked.add(id);
                   }
                 });
@@ -446,7 +446,7 @@ class LeaseExpirySimTest {
       settle(world, late);
       if (late.result()[0] == LeaseExpiry.EXPIRING) {
         waited++;
-        Future<Long> gone = member.expiry.gone(world.client, 9, world.term);
+        Future<Long> gone = member.expiry.awaitRevocation(world.client, 9, world.term);
         settle(world, gone);
         assertThat(gone.succeeded()).isTrue();
       } else {
@@ -464,7 +464,7 @@ class LeaseExpirySimTest {
     LeaseWorld world = new LeaseWorld(1, directory, MS);
     LeaseTiming slow =
         ConfigBuilder.from(LeaseTiming.of(SECOND))
-            .with(LeaseTiming::turnLeases, 1)
+            .with(LeaseTiming::leasesPerTask, 1)
             .with(LeaseTiming::maxWaiting, 1)
             .build();
     world.member(LeaseTiming.of(SECOND));

@@ -5,7 +5,7 @@ import static io.mooring.lease.LeaseWorld.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Volume;
-import io.mooring.outage.HoldPolicy;
+import io.mooring.outage.DeferralPolicy;
 import io.mooring.read.LeaseKeysReader;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
@@ -51,7 +51,7 @@ class LeaseTurnTest {
     world.extraProposalNs = 300 * MS;
     LeaseWorld.Member member = world.member(timing);
     world.lead(1);
-    assertThat(mostInOneTask(world, member, 10)).isLessThanOrEqualTo(timing.turnLeases());
+    assertThat(mostInOneTask(world, member, 10)).isLessThanOrEqualTo(timing.leasesPerTask());
     assertThat(member.expiry.size()).isEqualTo(LEASES);
     // Those that wait for a checkpoint are looked at again, but not in every tick.
     assertThat(member.expiry.meter().checked.sum()).isLessThan(LEASES + 200_000);
@@ -74,21 +74,21 @@ class LeaseTurnTest {
           return true;
         };
     member.expiry.enableGuard(
-        new GuardSettings(
+        new ExpiryGuardSettings(
             15,
-            GuardSettings.MIN_LEASES,
+            ExpiryGuardSettings.MIN_LEASES,
             new LeaseKeysReader(
                 member.loop,
                 readers,
                 member::view,
                 List.of(),
-                (snapshot, leased) -> HoldPolicy.Kind.LEASE),
+                (snapshot, leased) -> DeferralPolicy.Kind.LEASE),
             member.outages));
     world.lead(1);
     renewAll(world, member);
     world.sim.advance(35 * SECOND);
     renewAll(world, member);
-    assertThat(mostInOneTask(world, member, 100)).isLessThanOrEqualTo(timing.turnLeases());
+    assertThat(mostInOneTask(world, member, 100)).isLessThanOrEqualTo(timing.leasesPerTask());
     assertThat(member.expiry.meter().held()).isEqualTo(HELD_LEASES);
     assertThat(world.proposals).isEmpty();
 
@@ -99,7 +99,7 @@ class LeaseTurnTest {
       tasks++;
     }
     assertThat(remaining.result()).hasSize(2 * HELD_LEASES);
-    assertThat(tasks).isGreaterThanOrEqualTo(HELD_LEASES / timing.turnLeases());
+    assertThat(tasks).isGreaterThanOrEqualTo(HELD_LEASES / timing.leasesPerTask());
   }
 
   private static void renewAll(LeaseWorld world, LeaseWorld.Member member) {

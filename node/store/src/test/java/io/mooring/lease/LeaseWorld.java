@@ -19,7 +19,7 @@ import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.InlineReadBudget;
-import io.mooring.outage.Outages;
+import io.mooring.outage.OutageHistory;
 import io.mooring.raft.FakeConsensus;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftStatus;
@@ -169,7 +169,7 @@ public final class LeaseWorld {
         .with(LeaseTiming::batchLeases, 50)
         .with(LeaseTiming::checkpointLeases, 100)
         .with(LeaseTiming::checkpointTtlSeconds, 3)
-        .with(LeaseTiming::turnLeases, 10)
+        .with(LeaseTiming::leasesPerTask, 10)
         .with(LeaseTiming::maxWaiting, 1000)
         .build();
   }
@@ -219,7 +219,7 @@ public final class LeaseWorld {
     for (long id = 1; id <= count; id++) {
       long index = machine.appliedIndex() + 1;
       Command grant = Commands.grant(id, ttlSeconds);
-      machine.apply(batch, index, term, grant, unused, InlineReadBudget.unwanted());
+      machine.apply(batch, index, term, grant, unused, InlineReadBudget.noCaller());
     }
     machine.commit(batch);
     publish();
@@ -257,7 +257,7 @@ public final class LeaseWorld {
     public final SimScheduler.SimLoop loop;
     public final Clock clock;
     public final LeaseExpiry expiry;
-    public final Outages outages;
+    public final OutageHistory outages;
     public final int maxWaiting;
     private @Nullable View lagging;
 
@@ -266,7 +266,7 @@ public final class LeaseWorld {
       this.loop = sim.loop("background-" + id);
       this.clock = new Clock(loop::nowNs, () -> aheadNs);
       this.expiry = new LeaseExpiry(loop, clock, this, this, id, timing, () -> expiryNs);
-      this.outages = new Outages(clock, this, links, () -> MEMBERS, id, 2 * SECOND);
+      this.outages = new OutageHistory(clock, this, links, () -> MEMBERS, id, 2 * SECOND);
       this.maxWaiting = timing.maxWaiting();
     }
 
@@ -374,7 +374,7 @@ public final class LeaseWorld {
             entryTerm,
             command,
             recorder,
-            InlineReadBudget.unwanted());
+            InlineReadBudget.noCaller());
     machine.commit(batch);
     publish();
     if (command.hasExpireLeases()) {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.machine.Commands;
-import io.mooring.outage.HoldPolicy.Kind;
-import io.mooring.outage.Outages;
+import io.mooring.outage.DeferralPolicy.Kind;
+import io.mooring.outage.OutageHistory;
 import io.mooring.read.LeaseKeysReader;
 import io.vertx.core.Future;
 import java.nio.file.Path;
@@ -73,7 +73,8 @@ class OutageGraceTest {
             List.of(),
             (store, key) ->
                 key.toStringUtf8().startsWith("/relayed/") ? Kind.RELAYED_LEASE : Kind.LEASE);
-    member.expiry.enableGuard(new GuardSettings(0, GuardSettings.MIN_LEASES, keys, member.outages));
+    member.expiry.enableGuard(
+        new ExpiryGuardSettings(0, ExpiryGuardSettings.MIN_LEASES, keys, member.outages));
   }
 
   private void attach(String key, long leaseId) {
@@ -115,7 +116,7 @@ class OutageGraceTest {
     world.unreachable.add(3L);
     run(TTL);
     assertThat(world.expired).containsExactlyInAnyOrder(PLAIN, MIXED, WITHOUT_KEYS);
-    assertThat(world.members.get(0).outages.silentMembers()).isOne();
+    assertThat(world.members.get(0).outages.disconnectedMembers()).isOne();
 
     run(180);
     assertThat(leases().meter().held()).isEqualTo(2);
@@ -236,7 +237,7 @@ class OutageGraceTest {
 
   @Test
   void followersKnowSinceWhenTheClientsOfALongOutageAreBack() {
-    Outages follower = world.members.get(1).outages;
+    OutageHistory follower = world.members.get(1).outages;
     world.unreachable.add(3L);
     run(50);
     assertThat(follower.sinceReturnNs(60 * SECOND)).isEqualTo(Long.MAX_VALUE);
@@ -250,7 +251,7 @@ class OutageGraceTest {
 
   @Test
   void aLongPauseIsAnOutageWhoseClientsTakeAsLongToReturn() {
-    Outages follower = world.members.get(1).outages;
+    OutageHistory follower = world.members.get(1).outages;
     follower.paused(SECOND);
     assertThat(follower.sinceReturnNs(SECOND)).isEqualTo(Long.MAX_VALUE);
 

@@ -55,7 +55,7 @@ class AuthStoreTest {
 
   private void done(String... commands) {
     for (String command : commands) {
-      assertThat(apply(command).refusal()).as(command).isNull();
+      assertThat(apply(command).rejection()).as(command).isNull();
     }
   }
 
@@ -70,9 +70,9 @@ class AuthStoreTest {
   @Test
   @Covers("B52")
   void authenticationNeedsARootUserWithTheRootRole() {
-    assertThat(apply("enable {}").refusal()).isEqualTo(EtcdError.ROOT_USER_MISSING);
+    assertThat(apply("enable {}").rejection()).isEqualTo(EtcdError.ROOT_USER_MISSING);
     done("user_add { name: 'root' }");
-    assertThat(apply("enable {}").refusal()).isEqualTo(EtcdError.ROOT_ROLE_MISSING);
+    assertThat(apply("enable {}").rejection()).isEqualTo(EtcdError.ROOT_ROLE_MISSING);
     done("user_grant_role { user: 'root' role: 'root' }", "enable {}", "enable {}");
     assertThat(table().enabled()).isTrue();
   }
@@ -82,16 +82,17 @@ class AuthStoreTest {
   void invalidRequestsChangeNothing() {
     done("role_add { name: 'r' }", "user_add { name: 'u' }");
     long revision = table().revision();
-    assertThat(apply("user_add { }").refusal()).isEqualTo(EtcdError.USER_EMPTY);
-    assertThat(apply("user_add { name: 'u' }").refusal()).isEqualTo(EtcdError.USER_EXISTS);
-    assertThat(apply("role_add { }").refusal()).isEqualTo(EtcdError.ROLE_EMPTY);
-    assertThat(apply("role_add { name: 'r' }").refusal()).isEqualTo(EtcdError.ROLE_EXISTS);
-    assertThat(apply("role_grant_permission { name: 'r' }").refusal())
+    assertThat(apply("user_add { }").rejection()).isEqualTo(EtcdError.USER_EMPTY);
+    assertThat(apply("user_add { name: 'u' }").rejection()).isEqualTo(EtcdError.USER_EXISTS);
+    assertThat(apply("role_add { }").rejection()).isEqualTo(EtcdError.ROLE_EMPTY);
+    assertThat(apply("role_add { name: 'r' }").rejection()).isEqualTo(EtcdError.ROLE_EXISTS);
+    assertThat(apply("role_grant_permission { name: 'r' }").rejection())
         .isEqualTo(EtcdError.PERMISSION_NOT_GIVEN);
-    assertThat(apply("role_grant_permission { name: 'r' perm { } }").refusal())
+    assertThat(apply("role_grant_permission { name: 'r' perm { } }").rejection())
         .isEqualTo(EtcdError.INVALID_AUTH_MANAGEMENT);
     assertThat(
-            apply("role_grant_permission { name: 'r' perm { key: 'b' range_end: 'a' } }").refusal())
+            apply("role_grant_permission { name: 'r' perm { key: 'b' range_end: 'a' } }")
+                .rejection())
         .isEqualTo(EtcdError.INVALID_AUTH_MANAGEMENT);
     assertThat(table().revision()).isEqualTo(revision);
   }
@@ -107,7 +108,7 @@ class AuthStoreTest {
           "role_delete { role: 'root' }",
           "user_revoke_role { name: 'root' role: 'root' }"
         }) {
-      assertThat(apply(command).refusal()).isEqualTo(EtcdError.INVALID_AUTH_MANAGEMENT);
+      assertThat(apply(command).rejection()).isEqualTo(EtcdError.INVALID_AUTH_MANAGEMENT);
     }
     done("disable {}", "user_delete { name: 'root' }");
   }
@@ -137,7 +138,7 @@ class AuthStoreTest {
     assertThat(table().credentialRevision("u")).isEqualTo(table().revision()).isGreaterThan(added);
     assertThat(
             apply("issue_token { user: 'u' digest: 'd' credential_revision: " + added + " }")
-                .refusal())
+                .rejection())
         .isEqualTo(EtcdError.OLD_AUTH_REVISION);
     done("disable {}", "enable {}");
     assertThat(table().credentialRevision("u")).isEqualTo(table().revision());

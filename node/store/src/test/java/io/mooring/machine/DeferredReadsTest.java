@@ -12,7 +12,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.base.Check;
 import io.mooring.machine.mvcc.DeferredReads;
 import io.mooring.machine.mvcc.InlineReadBudget;
-import io.mooring.machine.mvcc.Validation;
+import io.mooring.machine.mvcc.RequestValidation;
 import io.mooring.read.LateReplies;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -45,12 +45,12 @@ class DeferredReadsTest {
         MachineFixture second = new MachineFixture(later);
         MachineFixture third = new MachineFixture(never)) {
       second.budget = () -> InlineReadBudget.of(random.nextInt(4), random.nextInt(100));
-      third.budget = InlineReadBudget::unwanted;
+      third.budget = InlineReadBudget::noCaller;
       for (int i = 0; i < 600; i++) {
         commands.seen(first.machine.revision());
         Command command = commands.command(first.term);
-        if ((command.hasPut() && Validation.put(command.getPut()) != null)
-            || (command.hasTxn() && Validation.txn(command.getTxn(), 128) != null)) {
+        if ((command.hasPut() && RequestValidation.put(command.getPut()) != null)
+            || (command.hasTxn() && RequestValidation.txn(command.getTxn(), 128) != null)) {
           continue;
         }
         String as = "seed " + seed + ", command " + i + ": " + command;
@@ -66,7 +66,7 @@ class DeferredReadsTest {
           waiting.add(new Waiting(outcome.pinned(Check.present(pin, as)), expected, as));
         }
         second.commit();
-        assertThat(third.apply(command).refusal()).as(as).isEqualTo(expected.refusal());
+        assertThat(third.apply(command).rejection()).as(as).isEqualTo(expected.rejection());
         assertThat(third.machine.stateHash()).as(as).isEqualTo(first.machine.stateHash());
         assertThat(second.machine.stateHash()).as(as).isEqualTo(first.machine.stateHash());
         while (waiting.size() > 20 || (!waiting.isEmpty() && random.nextInt(4) == 0)) {

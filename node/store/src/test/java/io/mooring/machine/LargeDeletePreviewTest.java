@@ -21,7 +21,7 @@ import io.mooring.machine.mvcc.DeleteTarget;
 import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
-import io.mooring.machine.mvcc.Validation;
+import io.mooring.machine.mvcc.RequestValidation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -143,8 +143,8 @@ class LargeDeletePreviewTest {
     assertThat(outcome.revision())
         .as("entry %d: %s", index, command)
         .isEqualTo(expected.revision());
-    assertThat(outcome.refusal()).isEqualTo(expected.refusal());
-    KeyRange unlisted = batch.hiddenChanges();
+    assertThat(outcome.rejection()).isEqualTo(expected.rejection());
+    KeyRange unlisted = batch.changedRange();
     if (unlisted == null || command.hasLeaseRevoke()) {
       assertThat(outcome).isEqualTo(expected);
     }
@@ -162,8 +162,8 @@ class LargeDeletePreviewTest {
     commands.seen(plain.machine.revision());
     while (true) {
       Command command = commands.command(plain.term);
-      if ((!command.hasPut() || Validation.put(command.getPut()) == null)
-          && (!command.hasTxn() || Validation.txn(command.getTxn(), 128) == null)) {
+      if ((!command.hasPut() || RequestValidation.put(command.getPut()) == null)
+          && (!command.hasTxn() || RequestValidation.txn(command.getTxn(), 128) == null)) {
         return command;
       }
     }

@@ -10,7 +10,7 @@ import io.mooring.api.storage.Table;
 import io.mooring.api.storage.TableCursor;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.testing.Covers;
-import io.mooring.machine.mvcc.Validation;
+import io.mooring.machine.mvcc.RequestValidation;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,10 +37,10 @@ class MachineDeterminismTest {
       for (int i = 0; i < 400; i++) {
         commands.seen(first.machine.revision());
         Command command = commands.command(first.term);
-        if (command.hasPut() && Validation.put(command.getPut()) != null) {
+        if (command.hasPut() && RequestValidation.put(command.getPut()) != null) {
           continue;
         }
-        if (command.hasTxn() && Validation.txn(command.getTxn(), 128) != null) {
+        if (command.hasTxn() && RequestValidation.txn(command.getTxn(), 128) != null) {
           continue;
         }
         Outcome alone = first.apply(command);

@@ -22,9 +22,9 @@ import io.mooring.machine.mvcc.KeyValueCodec;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.machine.mvcc.RangeResult;
 import io.mooring.machine.mvcc.RangeScan;
-import io.mooring.machine.mvcc.Transaction;
+import io.mooring.machine.mvcc.RequestValidation;
+import io.mooring.machine.mvcc.TxnExecutor;
 import io.mooring.machine.mvcc.TxnShape;
-import io.mooring.machine.mvcc.Validation;
 import io.mooring.read.LateReplies;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -86,7 +86,7 @@ class MachineModelTest {
     int repeating = 0;
     for (int i = 0; i < 500; i++) {
       TxnRequest txn = commands.txn(3);
-      WireError refusal = Validation.txn(txn, 128);
+      WireError refusal = RequestValidation.txn(txn, 128);
       if (refusal == null || refusal == EtcdError.DUPLICATE_KEY) {
         boolean expected =
             NaiveModel.repeats(txn.getSuccessList()) || NaiveModel.repeats(txn.getFailureList());
@@ -142,9 +142,9 @@ class MachineModelTest {
       Command command = commands.command(fixture.term);
       WireError invalid =
           switch (command.getBodyCase()) {
-            case PUT -> Validation.put(command.getPut());
-            case DELETE_RANGE -> Validation.deleteRange(command.getDeleteRange());
-            case TXN -> Validation.txn(command.getTxn(), 128);
+            case PUT -> RequestValidation.put(command.getPut());
+            case DELETE_RANGE -> RequestValidation.deleteRange(command.getDeleteRange());
+            case TXN -> RequestValidation.txn(command.getTxn(), 128);
             default -> null;
           };
       if (invalid != null) {
@@ -188,7 +188,7 @@ class MachineModelTest {
       RangeRequest request = commands.range();
       View view = fixture.view();
       WireError refusal =
-          RangeQuery.refuseRevision(request.getRevision(), view.revision(), view.compactRevision());
+          RangeQuery.checkRevision(request.getRevision(), view.revision(), view.compactRevision());
       WireError expected = null;
       if (request.getRevision() > model.revision()) {
         expected = EtcdError.FUTURE_REVISION;
@@ -223,14 +223,14 @@ class MachineModelTest {
 
     private void readOnlyTxn(String as) {
       TxnRequest request = commands.txn(0);
-      if (Validation.txn(request, 128) != null || !TxnShape.readOnly(request)) {
+      if (RequestValidation.txn(request, 128) != null || !TxnShape.readOnly(request)) {
         return;
       }
       Outcome expected = model.apply(Command.newBuilder().setTxn(request).build());
       try (Snapshot snapshot = fixture.engine.snapshot()) {
-        Transaction.Result actual =
-            Transaction.read(request, snapshot, model.revision(), model.compactRevision);
-        assertThat(actual.refusal()).as(as).isEqualTo(expected.refusal());
+        TxnExecutor.Result actual =
+            TxnExecutor.read(request, snapshot, model.revision(), model.compactRevision);
+        assertThat(actual.rejection()).as(as).isEqualTo(expected.rejection());
         if (actual.deferred() != null) {
           assertThat(LateReplies.complete(actual.deferred(), snapshot))
               .as(as)

@@ -115,7 +115,7 @@ class MachineTest {
 
   private void play(String... lines) {
     for (String line : lines) {
-      assertThat(fixture.apply(ScriptParser.command(line)).refusal()).as(line).isNull();
+      assertThat(fixture.apply(ScriptParser.command(line)).rejection()).as(line).isNull();
     }
   }
 

@@ -26,7 +26,7 @@ import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.KeyValueCodec;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.machine.mvcc.RangeResult;
-import io.mooring.machine.mvcc.Validation;
+import io.mooring.machine.mvcc.RequestValidation;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -72,8 +72,8 @@ final class MachineTranscript {
       return;
     }
     Outcome outcome = fixture.apply(command);
-    if (outcome.refusal() != null) {
-      refusal(outcome.refusal(), out);
+    if (outcome.rejection() != null) {
+      refusal(outcome.rejection(), out);
     } else {
       out.append("ok rev=").append(outcome.revision()).append(shown(outcome.response()));
       out.append('\n');
@@ -97,19 +97,19 @@ final class MachineTranscript {
 
   private static @Nullable WireError invalid(Command command) {
     return switch (command.getBodyCase()) {
-      case PUT -> Validation.put(command.getPut());
-      case DELETE_RANGE -> Validation.deleteRange(command.getDeleteRange());
-      case TXN -> Validation.txn(command.getTxn(), MAX_OPS);
+      case PUT -> RequestValidation.put(command.getPut());
+      case DELETE_RANGE -> RequestValidation.deleteRange(command.getDeleteRange());
+      case TXN -> RequestValidation.txn(command.getTxn(), MAX_OPS);
       default -> null;
     };
   }
 
   private void range(RangeRequest request, StringBuilder out) {
     View view = fixture.view();
-    WireError refused = Validation.range(request);
+    WireError refused = RequestValidation.range(request);
     if (refused == null) {
       refused =
-          RangeQuery.refuseRevision(request.getRevision(), view.revision(), view.compactRevision());
+          RangeQuery.checkRevision(request.getRevision(), view.revision(), view.compactRevision());
     }
     if (refused != null) {
       refusal(refused, out);

@@ -159,7 +159,7 @@ class MembershipModelTest {
         WireError expected = model.apply(command);
         Outcome outcome = fixture.apply(command);
         String where = "seed " + seed + " step " + i + " " + command;
-        assertThat(outcome.refusal()).as(where).isEqualTo(expected);
+        assertThat(outcome.rejection()).as(where).isEqualTo(expected);
         if (random.nextInt(20) == 0) {
           fixture.restart();
         }

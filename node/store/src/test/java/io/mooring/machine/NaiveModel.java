@@ -171,7 +171,7 @@ final class NaiveModel {
   private Outcome putCommand(PutRequest request) {
     WireError refusal = refuse(request);
     if (refusal != null) {
-      return Outcome.refused(revision(), refusal);
+      return Outcome.rejected(revision(), refusal);
     }
     begin();
     return end(put(request));
@@ -180,7 +180,7 @@ final class NaiveModel {
   private Outcome txnCommand(TxnRequest request) {
     WireError refusal = refuse(request);
     if (refusal != null) {
-      return Outcome.refused(revision(), refusal);
+      return Outcome.rejected(revision(), refusal);
     }
     begin();
     return end(execute(request, false));
@@ -188,10 +188,10 @@ final class NaiveModel {
 
   private Outcome compact(long at) {
     if (at <= compactRevision) {
-      return Outcome.refused(revision(), EtcdError.COMPACTED);
+      return Outcome.rejected(revision(), EtcdError.COMPACTED);
     }
     if (at > revision()) {
-      return Outcome.refused(revision(), EtcdError.FUTURE_REVISION);
+      return Outcome.rejected(revision(), EtcdError.FUTURE_REVISION);
     }
     compactRevision = at;
     return Outcome.done(revision(), CompactionResponse.getDefaultInstance());
@@ -199,7 +199,7 @@ final class NaiveModel {
 
   private Outcome grant(LeaseGrantRequest request) {
     if (leases.containsKey(request.getID())) {
-      return Outcome.refused(revision(), EtcdError.LEASE_EXISTS);
+      return Outcome.rejected(revision(), EtcdError.LEASE_EXISTS);
     }
     leases.put(request.getID(), request.getTTL());
     return Outcome.done(
@@ -209,7 +209,7 @@ final class NaiveModel {
 
   private Outcome revoke(long leaseId) {
     if (leases.remove(leaseId) == null) {
-      return Outcome.refused(revision(), EtcdError.LEASE_NOT_FOUND);
+      return Outcome.rejected(revision(), EtcdError.LEASE_NOT_FOUND);
     }
     begin();
     deleteAttached(leaseId);

@@ -116,7 +116,7 @@ final class ScriptParser {
                   .setMember(1)
                   .setIndex(number())
                   .setHash(Long.parseUnsignedLong(tokens.pop(), 16))
-                  .setConstruction(StateHash.CONSTRUCTION));
+                  .setConstruction(StateHash.HASH_VERSION));
       default -> throw new IllegalArgumentException(verb);
     }
     if (!tokens.isEmpty()) {

@@ -7,7 +7,7 @@ import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.testing.Covers;
 import io.mooring.machine.hash.StateHash;
-import io.mooring.machine.mvcc.Validation;
+import io.mooring.machine.mvcc.RequestValidation;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -85,7 +85,7 @@ class StateHashTest {
   private static void assertSumsMatchContent(MachineFixture fixture, String what) {
     try (Snapshot snapshot = fixture.engine.snapshot()) {
       StateHash restored = StateHash.restore(snapshot);
-      assertThat(restored.sums()).as(what).isEqualTo(StateHash.content(snapshot));
+      assertThat(restored.sums()).as(what).isEqualTo(StateHash.computeSums(snapshot));
     }
   }
 
@@ -103,8 +103,8 @@ class StateHashTest {
     for (int i = 0; i < 300; i++) {
       commands.seen(first.machine.revision());
       Command command = commands.command(1);
-      if ((command.hasPut() && Validation.put(command.getPut()) != null)
-          || (command.hasTxn() && Validation.txn(command.getTxn(), 128) != null)) {
+      if ((command.hasPut() && RequestValidation.put(command.getPut()) != null)
+          || (command.hasTxn() && RequestValidation.txn(command.getTxn(), 128) != null)) {
         continue;
       }
       for (MachineFixture member : members) {
@@ -187,7 +187,7 @@ class StateHashTest {
    */
   @Test
   void theHashFunctionIsPinned() {
-    assertThat(StateHash.CONSTRUCTION).isEqualTo(2);
+    assertThat(StateHash.HASH_VERSION).isEqualTo(2);
     assertThat(Long.toHexString(hashOf(HISTORY))).isEqualTo("99376cad53ed507b");
   }
 
@@ -239,7 +239,7 @@ class StateHashTest {
     assertThat(bad.view().hashCheckpoint()).isNotEqualTo(checkpoint);
 
     long before = good.machine.stateHash();
-    assertThat(good.apply(check(bad.view().hashCheckpoint())).refusal()).isNull();
+    assertThat(good.apply(check(bad.view().hashCheckpoint())).rejection()).isNull();
     assertThat(good.machine.stateHash()).isEqualTo(before);
   }
 

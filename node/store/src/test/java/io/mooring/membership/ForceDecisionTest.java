@@ -14,7 +14,7 @@ class ForceDecisionTest {
     List<Boolean> acted = new ArrayList<>();
     PreviousStart previous = first;
     for (boolean flag : flags) {
-      acted.add(ForceDecision.acts(flag, previous));
+      acted.add(ForceDecision.takesEffect(flag, previous));
       previous = PreviousStart.of(flag);
     }
     return acted;

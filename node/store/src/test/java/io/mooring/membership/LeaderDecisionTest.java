@@ -11,10 +11,10 @@ import io.mooring.machine.cluster.MemberTable;
 import io.mooring.membership.LeaderDecision.Change;
 import io.mooring.membership.LeaderDecision.Done;
 import io.mooring.membership.LeaderDecision.Facts;
+import io.mooring.membership.LeaderDecision.LeaderSettings;
 import io.mooring.membership.LeaderDecision.Probe;
-import io.mooring.membership.LeaderDecision.Refuse;
+import io.mooring.membership.LeaderDecision.Reject;
 import io.mooring.membership.LeaderDecision.Removed;
-import io.mooring.membership.LeaderDecision.Rules;
 import io.mooring.membership.LeaderDecision.Step;
 import java.util.HashSet;
 import java.util.List;
@@ -28,7 +28,8 @@ class LeaderDecisionTest {
   private static final long CLUSTER = 7;
   private static final long NEW_ID = MemberIds.automatic(1);
   private static final long EARLIER_ID = MemberIds.automatic(2);
-  private static final Rules RULES = new Rules(CLUSTER, true, Newcomer.tokenDigest("token"), 1);
+  private static final LeaderSettings RULES =
+      new LeaderSettings(CLUSTER, true, JoiningMember.tokenDigest("token"), 1);
 
   private MemberTable members =
       MemberTable.EMPTY.with(voter(1, "a")).with(voter(2, "b")).with(voter(3, "c"));
@@ -68,8 +69,8 @@ class LeaderDecisionTest {
   }
 
   private static void assertRefused(Step step, String reason) {
-    assertThat(step).isInstanceOf(Refuse.class);
-    assertThat(((Refuse) step).reason()).contains(reason);
+    assertThat(step).isInstanceOf(Reject.class);
+    assertThat(((Reject) step).reason()).contains(reason);
   }
 
   private static void assertRemoves(Step step, long id) {
@@ -145,7 +146,7 @@ class LeaderDecisionTest {
   @Test
   void joiningNeedsAutoTheTokenAndWithUsersACertificate() {
     JoinRequest request = request(voter(NEW_ID, "d"));
-    Rules manual = new Rules(CLUSTER, false, RULES.tokenDigest(), 1);
+    LeaderSettings manual = new LeaderSettings(CLUSTER, false, RULES.tokenDigest(), 1);
     assertRefused(LeaderDecision.join(manual, facts(false), request, true, null), "auto");
     JoinRequest noToken = request.toBuilder().clearTokenDigest().build();
     assertRefused(LeaderDecision.join(RULES, facts(false), noToken, true, null), "token");

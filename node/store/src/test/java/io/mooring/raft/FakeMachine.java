@@ -31,7 +31,7 @@ final class FakeMachine implements Applier {
   /** While true, each view is reported twice, as it can happen with a busy apply thread. */
   boolean reportsTwice;
 
-  private final List<Committed> waiting = new ArrayList<>();
+  private final List<CommittedBatch> waiting = new ArrayList<>();
 
   FakeMachine(Loop loop, List<Entry> durable, long seed) {
     this.loop = loop;
@@ -66,7 +66,7 @@ final class FakeMachine implements Applier {
   }
 
   @Override
-  public void apply(Committed batch) {
+  public void apply(CommittedBatch batch) {
     Check.that(batch.entries().size() == batch.replies().size(), "one reply per entry");
     loop.execute(
         () -> {
@@ -83,7 +83,7 @@ final class FakeMachine implements Applier {
   }
 
   private void applyWaiting() {
-    for (Committed batch : waiting) {
+    for (CommittedBatch batch : waiting) {
       for (int i = 0; i < batch.entries().size(); i++) {
         Entry entry = batch.entries().get(i);
         Check.that(

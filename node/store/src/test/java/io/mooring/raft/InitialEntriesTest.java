@@ -7,7 +7,7 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
 import io.mooring.api.testing.Covers;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.eventloop.Loop;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogFixture;
@@ -58,11 +58,11 @@ class InitialEntriesTest {
   void writesTheFirstEntryOnceAndCommitted() throws IOException {
     SimFileStore store = new SimFileStore(1);
     SegmentLog log = open(store);
-    InitialEntries.first(log, FOUND);
-    InitialEntries.first(log, FOUND);
+    InitialEntries.bootstrap(log, FOUND);
+    InitialEntries.bootstrap(log, FOUND);
     log.close(false);
     SegmentLog again = open(store);
-    InitialEntries.first(again, FOUND);
+    InitialEntries.bootstrap(again, FOUND);
     assertThat(again.hardState()).isEqualTo(new HardState(1, 0));
     assertThat(again.commitIndex()).isEqualTo(1);
     assertThat(again.last()).isEqualTo(new EntryId(1, 1));
@@ -76,7 +76,7 @@ class InitialEntriesTest {
     List<byte[]> bytes = new ArrayList<>();
     for (int seed = 1; seed <= 2; seed++) {
       SegmentLog log = open(new SimFileStore(seed));
-      InitialEntries.first(log, FOUND);
+      InitialEntries.bootstrap(log, FOUND);
       bytes.add(entries(log).get(0).data());
     }
     assertThat(bytes.get(0)).isEqualTo(bytes.get(1));
@@ -91,13 +91,13 @@ class InitialEntriesTest {
       boolean died = false;
       try {
         SegmentLog log = open(store);
-        InitialEntries.first(log, FOUND);
+        InitialEntries.bootstrap(log, FOUND);
         log.close(false);
       } catch (SimCrash e) {
         died = true;
       }
       SegmentLog log = open(store.crash());
-      InitialEntries.first(log, FOUND);
+      InitialEntries.bootstrap(log, FOUND);
       assertThat(log.last()).as("call %d", call).isEqualTo(new EntryId(1, 1));
       assertThat(log.commitIndex()).isEqualTo(1);
       if (!died) {
@@ -110,8 +110,8 @@ class InitialEntriesTest {
   @Test
   void refusesToForceAClusterOutOfAMemberWithoutData() throws IOException {
     SegmentLog log = open(new SimFileStore(1));
-    assertThatThrownBy(() -> InitialEntries.force(log, 9, FOUND))
-        .isInstanceOf(StartException.class)
+    assertThatThrownBy(() -> InitialEntries.forceNewCluster(log, 9, FOUND))
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining("never received its data");
     assertThat(log.last()).isEqualTo(EntryId.ZERO);
   }
@@ -121,7 +121,7 @@ class InitialEntriesTest {
   void forcingANewClusterCommitsTheWholeLog() throws IOException {
     SimFileStore store = new SimFileStore(1);
     SegmentLog log = open(store);
-    InitialEntries.first(log, FOUND);
+    InitialEntries.bootstrap(log, FOUND);
     HardState voted = new HardState(7, 3);
     Entry uncommitted = new Entry(2, 6, Entry.Kind.COMMAND, new byte[100]);
     log.append(
@@ -130,7 +130,7 @@ class InitialEntriesTest {
         FOUND.toBuilder()
             .setFoundCluster(FOUND.getFoundCluster().toBuilder().setForce(true))
             .build();
-    InitialEntries.force(log, 9, forced);
+    InitialEntries.forceNewCluster(log, 9, forced);
     log.close(false);
     SegmentLog again = open(store);
     assertThat(again.hardState()).isEqualTo(new HardState(8, 9));

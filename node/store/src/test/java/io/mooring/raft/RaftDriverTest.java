@@ -21,7 +21,7 @@ import io.mooring.raft.core.Message;
 import io.mooring.raft.core.ProposedEntry;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
-import io.mooring.raft.core.Refusal;
+import io.mooring.raft.core.Rejection;
 import io.mooring.raft.core.SnapshotMetadata;
 import io.mooring.simulated.ConfigBuilder;
 import io.vertx.core.Future;
@@ -55,7 +55,7 @@ class RaftDriverTest {
   /** Other members send again, so dropping their messages is better than an OutOfMemoryError. */
   @Test
   void boundsTheMessagesThatWaitForATurnByTheHeap() {
-    RaftLimits limits = h.config.core().limits().within(64 << 20);
+    RaftLimits limits = h.config.core().limits().forHeap(64 << 20);
     RaftConfig core = new RaftConfig(RaftFixture.MEMBER, 10, 1, true, limits);
     h.config =
         DriverConfig.of(
@@ -203,7 +203,7 @@ class RaftDriverTest {
 
   @ParameterizedTest
   @CsvSource({"FULL, TOO_MANY_REQUESTS", "TOO_LARGE, REQUEST_TOO_LARGE"})
-  void aWriteThatTheLeaderRefusesForGoodFailsAtOnce(Refusal refusal, EtcdError expected) {
+  void aWriteThatTheLeaderRefusesForGoodFailsAtOnce(Rejection refusal, EtcdError expected) {
     h.members = Configuration.of(33, 44);
     h.start();
     Future<Outcome> taken = h.put("taken");
@@ -215,7 +215,7 @@ class RaftDriverTest {
     long second = ((Message.Propose) sent).firstNumber() + 1;
 
     h.driver.received(
-        List.of(new Message.ProposalsRefused(33, RaftFixture.MEMBER, 1, second, 1, refusal)), 0);
+        List.of(new Message.ProposalsRejected(33, RaftFixture.MEMBER, 1, second, 1, refusal)), 0);
 
     assertThat(error(refused)).isEqualTo(expected);
     assertThat(taken.isComplete()).isFalse();

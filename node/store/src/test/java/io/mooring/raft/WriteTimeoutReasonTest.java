@@ -59,7 +59,7 @@ class WriteTimeoutReasonTest {
   }
 
   private void electedAt(long nowNs) {
-    timeoutReason.follow(
+    timeoutReason.onSoftStateChange(
         new SoftState(Role.Kind.CANDIDATE, 2, 0), new SoftState(Role.Kind.LEADER, 2, 1), nowNs);
   }
 

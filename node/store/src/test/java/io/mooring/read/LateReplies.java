@@ -17,7 +17,7 @@ public final class LateReplies {
 
   /** Returns the whole reply without its header, as of a snapshot. */
   public static MessageLite complete(DeferredReads reads, Snapshot snapshot) {
-    ReplyBuffer reply = ReplyBuffer.toWrite(new WireBuffer(16), new MemoryAccount(1 << 30));
+    ReplyBuffer reply = ReplyBuffer.forWrite(new WireBuffer(16), new MemoryAccount(1 << 30));
     Check.that(DeferredReplyWriter.write(reply, reads, snapshot), "the budget suffices");
     byte[] bytes = reply.bytes().toByteArray();
     try {

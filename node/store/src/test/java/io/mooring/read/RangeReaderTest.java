@@ -18,7 +18,7 @@ import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.simulated.SimScheduler;
@@ -93,11 +93,11 @@ class RangeReaderTest {
       View view = onDisk(engine);
       RangeReader reader = reader(view);
       Future<ReplyBuffer> all =
-          reader.read(range("k", "l"), 0, view, Long.MAX_VALUE, Holder.MEMBER);
+          reader.read(range("k", "l"), 0, view, Long.MAX_VALUE, ClientIdentity.MEMBER);
       Future<ReplyBuffer> few =
-          reader.read(range("k0010", "k0020"), 0, view, Long.MAX_VALUE, Holder.MEMBER);
+          reader.read(range("k0010", "k0020"), 0, view, Long.MAX_VALUE, ClientIdentity.MEMBER);
       Future<ReplyBuffer> one =
-          reader.read(range("k0010", ""), 0, view, Long.MAX_VALUE, Holder.MEMBER);
+          reader.read(range("k0010", ""), 0, view, Long.MAX_VALUE, ClientIdentity.MEMBER);
       scheduler.runReady();
       assertThat(tasks).hasSize(1);
 
@@ -130,10 +130,10 @@ class RangeReaderTest {
                 0,
                 view,
                 Long.MAX_VALUE,
-                Holder.MEMBER));
+                ClientIdentity.MEMBER));
       }
       Future<ReplyBuffer> few =
-          reader.read(range("k0010", "k0020"), 0, view, Long.MAX_VALUE, Holder.MEMBER);
+          reader.read(range("k0010", "k0020"), 0, view, Long.MAX_VALUE, ClientIdentity.MEMBER);
       scheduler.runReady();
 
       assertThat(tasks).as("six for the keys, one for the range").hasSize(7);
@@ -166,7 +166,7 @@ class RangeReaderTest {
         txn.addSuccess(RequestOp.newBuilder().setRequestRange(range));
       }
       Future<ReplyBuffer> reply =
-          reader(view).read(txn.build(), view, Long.MAX_VALUE, Holder.MEMBER);
+          reader(view).read(txn.build(), view, Long.MAX_VALUE, ClientIdentity.MEMBER);
       tasks.remove().run();
       scheduler.runReady();
       WireBuffer bytes = reply.result().bytes();
@@ -189,9 +189,9 @@ class RangeReaderTest {
       RangeReader reader = reader(onDisk(engine));
 
       Future<ReplyBuffer> newest =
-          reader.read(range("n", rangeEnd), 0, old, Long.MAX_VALUE, Holder.MEMBER);
+          reader.read(range("n", rangeEnd), 0, old, Long.MAX_VALUE, ClientIdentity.MEMBER);
       Future<ReplyBuffer> named =
-          reader.read(range("n", rangeEnd), 2, old, Long.MAX_VALUE, Holder.MEMBER);
+          reader.read(range("n", rangeEnd), 2, old, Long.MAX_VALUE, ClientIdentity.MEMBER);
       runAllTasks();
 
       RangeResponse response = RangeResponse.parseFrom(newest.result().bytes().toByteArray());
@@ -212,7 +212,7 @@ class RangeReaderTest {
           TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(get)).build();
 
       Future<ReplyBuffer> reply =
-          reader(onDisk(engine)).read(txn, old, Long.MAX_VALUE, Holder.MEMBER);
+          reader(onDisk(engine)).read(txn, old, Long.MAX_VALUE, ClientIdentity.MEMBER);
       runAllTasks();
 
       TxnResponse response = TxnResponse.parseFrom(reply.result().bytes().toByteArray());
@@ -229,8 +229,10 @@ class RangeReaderTest {
       putAndCompact(engine, 'n', 3);
       RangeReader reader = reader(View.of(engine));
 
-      Future<StreamedRange> newest = reader.stream(range("a", "z"), 0, old, 1_000, Holder.MEMBER);
-      Future<StreamedRange> named = reader.stream(range("a", "z"), 2, old, 1_000, Holder.MEMBER);
+      Future<StreamedRange> newest =
+          reader.stream(range("a", "z"), 0, old, 1_000, ClientIdentity.MEMBER);
+      Future<StreamedRange> named =
+          reader.stream(range("a", "z"), 2, old, 1_000, ClientIdentity.MEMBER);
 
       assertThat(named.cause()).hasMessage(EtcdError.COMPACTED.text());
       assertThat(pins.lowest()).isEqualTo(3);

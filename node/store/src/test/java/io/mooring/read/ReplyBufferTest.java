@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import org.junit.jupiter.api.Test;
 
 class ReplyBufferTest {
@@ -12,8 +12,9 @@ class ReplyBufferTest {
   @Test
   void readsCannotUseTheShareOfWrites() {
     MemoryAccount replies = new MemoryAccount(80_000);
-    try (ReplyBuffer read = ReplyBuffer.toRead(new WireBuffer(16), replies, Holder.MEMBER);
-        ReplyBuffer write = ReplyBuffer.toWrite(new WireBuffer(16), replies)) {
+    try (ReplyBuffer read =
+            ReplyBuffer.forRead(new WireBuffer(16), replies, ClientIdentity.MEMBER);
+        ReplyBuffer write = ReplyBuffer.forWrite(new WireBuffer(16), replies)) {
       assertThat(read.reserve(75_000)).isTrue();
       assertThat(read.reserve(75_001)).isFalse();
       assertThat(write.reserve(5_000)).isTrue();

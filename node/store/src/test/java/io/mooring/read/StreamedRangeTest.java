@@ -19,7 +19,7 @@ import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.MemoryAccount;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.simulated.SimScheduler;
@@ -101,13 +101,13 @@ class StreamedRangeTest {
     RangeReader reader =
         new RangeReader(
             scheduler.loop("client"),
-            new Readers(1, new MemoryAccount(0)),
+            new ReaderThreads(1, new MemoryAccount(0)),
             budget,
             new ChunkPool(1 << 20),
             new HeaderWriter(1, 2, () -> 1),
             () -> view,
             pins);
-    return reader.stream(ALL, 0, view, chunkBytes, Holder.MEMBER).result();
+    return reader.stream(ALL, 0, view, chunkBytes, ClientIdentity.MEMBER).result();
   }
 
   private List<KeyValue> rest(StreamedRange range, long nowNs, LongPredicate continueAfter)

@@ -1,7 +1,7 @@
 package io.mooring.replica;
 
 import io.mooring.admission.ClusterCapacity;
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.CompareAnswer;
@@ -10,11 +10,11 @@ import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
-import io.mooring.base.Dangers;
+import io.mooring.base.HealthWarnings;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.Resources;
-import io.mooring.damage.Dispute;
+import io.mooring.damage.HashMismatch;
 import io.mooring.damage.StateComparison;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
@@ -83,7 +83,7 @@ final class ReplicaFixture implements AutoCloseable {
             new SimFileStore(1),
             LogFixture.config(MEMBER, 1 << 16, new SplittableRandom(1)::nextLong),
             threads);
-    InitialEntries.first(log, Commands.found(MEMBER));
+    InitialEntries.bootstrap(log, Commands.found(MEMBER));
     Environment environment = environment(threads, new Storage(engine, log, pins));
     replica = new RestoredReplica(environment, config()).join(scheduler.loop("raft"), new Alone());
     await(replica.raft().start(client, replica.apply()));
@@ -114,7 +114,7 @@ final class ReplicaFixture implements AutoCloseable {
             new MemoryLedger(1L << 30), 1 << 24, () -> ClusterCapacity.UNLIMITED),
         storage,
         storage,
-        new Dangers(),
+        new HealthWarnings(),
         (where, cause) -> {
           throw new AssertionError(where, cause);
         });
@@ -135,9 +135,10 @@ final class ReplicaFixture implements AutoCloseable {
   }
 
   private record Storage(MvccEngine engine, SegmentLog log, PinRegistry pins)
-      implements Environment.Storage, StateComparison.Store, EngineDirectories {
+      implements Environment.Storage, StateComparison.StoreMetadata, EngineDirectories {
 
-    private static final DiskSpace.Disk EMPTY_DISK = new DiskSpace.Disk(1L << 40, 1L << 40);
+    private static final DiskSpaceMonitor.Disk EMPTY_DISK =
+        new DiskSpaceMonitor.Disk(1L << 40, 1L << 40);
 
     @Override
     public @Nullable Configuration joining() {
@@ -160,12 +161,12 @@ final class ReplicaFixture implements AutoCloseable {
     }
 
     @Override
-    public DiskSpace.Disk engineDisk() {
+    public DiskSpaceMonitor.Disk engineDisk() {
       return EMPTY_DISK;
     }
 
     @Override
-    public DiskSpace.Disk logDisk() {
+    public DiskSpaceMonitor.Disk logDisk() {
       return EMPTY_DISK;
     }
 
@@ -178,12 +179,12 @@ final class ReplicaFixture implements AutoCloseable {
     public void confirm(long index) {}
 
     @Override
-    public Dispute storedDispute() {
-      return Dispute.NONE;
+    public HashMismatch storedHashMismatch() {
+      return HashMismatch.NONE;
     }
 
     @Override
-    public void store(Dispute dispute) {}
+    public void store(HashMismatch dispute) {}
 
     @Override
     public long freeBytes() {
@@ -201,10 +202,10 @@ final class ReplicaFixture implements AutoCloseable {
     }
 
     @Override
-    public void announce(EntryId last) {}
+    public void markComplete(EntryId last) {}
 
     @Override
-    public void adopt() {}
+    public void switchToNext() {}
 
     @Override
     public void remove(Path directory) {}
@@ -222,7 +223,7 @@ final class ReplicaFixture implements AutoCloseable {
 
   private final class Alone implements Peers {
     @Override
-    public void follow(View view) {
+    public void updateMembers(View view) {
       followed.add(view);
     }
 

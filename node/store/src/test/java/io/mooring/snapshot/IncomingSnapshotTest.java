@@ -13,14 +13,14 @@ import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Commands;
 import io.mooring.machine.cluster.MemberTable;
-import io.mooring.peer.SnapshotSink.Arriving;
 import io.mooring.peer.SnapshotSink.Header;
+import io.mooring.peer.SnapshotSink.Incoming;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.SnapshotMetadata;
 import io.mooring.storage.memory.MemoryEngineProvider;
-import io.mooring.verify.StoreDamage;
+import io.mooring.verify.StoreCorruption;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -91,13 +91,13 @@ class IncomingSnapshotTest implements EngineDirectories {
     sender.engine.close();
   }
 
-  private @Nullable Arriving begin(long id, int firstChunk) {
+  private @Nullable Incoming begin(long id, int firstChunk) {
     return incoming.begin(caller, new Header(message, LEAST_BYTES, id, firstChunk));
   }
 
   /** Sends a range of the chunks on a new stream. */
-  private Arriving send(long id, int from, int to) {
-    Arriving stream = Check.present(begin(id, from), "the stream was refused");
+  private Incoming send(long id, int from, int to) {
+    Incoming stream = Check.present(begin(id, from), "the stream was refused");
     for (int i = from; i < to; i++) {
       Future<Boolean> last = stream.chunk(chunks.get(i));
       sender.scheduler.runReady();
@@ -110,7 +110,7 @@ class IncomingSnapshotTest implements EngineDirectories {
   void aResumedStreamSkipsTheChunksThatAreLoaded() {
     send(ID, 0, 3).suspend();
     send(ID, 1, chunks.size()).suspend();
-    Arriving third = send(ID, 2, chunks.size());
+    Incoming third = send(ID, 2, chunks.size());
     sender.scheduler.advance(2 * IncomingSnapshot.SUSPENDED_NS);
     assertThat(removed).isEmpty();
     assertThat(third.install().result()).isFalse();
@@ -129,13 +129,13 @@ class IncomingSnapshotTest implements EngineDirectories {
     Future<Boolean> loaded = send(ID, 0, last).chunk(chunks.get(last));
     sender.scheduler.runReady();
     assertThat(loaded.cause()).hasMessageContaining("do not match the stored checksum");
-    assertThat(StoreDamage.proofIn(loaded.cause())).isNull();
+    assertThat(StoreCorruption.findInCauses(loaded.cause())).isNull();
     assertThat(removed).hasSize(1);
   }
 
   @Test
   void aReplacedStreamHasNoEffect() {
-    Arriving first = send(ID, 0, 3);
+    Incoming first = send(ID, 0, 3);
     send(ID, 3, 4);
     assertThat(first.chunk(chunks.get(3)).failed()).isTrue();
     first.abandon();
@@ -153,7 +153,7 @@ class IncomingSnapshotTest implements EngineDirectories {
 
   @Test
   void anotherSnapshotReplacesOnlyASuspendedOne() {
-    Arriving first = send(ID, 0, 3);
+    Incoming first = send(ID, 0, 3);
     assertThat(begin(ID + 1, 0)).isNull();
     first.suspend();
     assertThat(begin(ID + 1, 3)).isNull();
@@ -170,7 +170,7 @@ class IncomingSnapshotTest implements EngineDirectories {
   }
 
   /** Sends one chunk, which the member must refuse for lack of space. */
-  private void assertRefused(Arriving stream, int chunk) {
+  private void assertRefused(Incoming stream, int chunk) {
     Future<Boolean> loaded = stream.chunk(chunks.get(chunk));
     sender.scheduler.runReady();
     assertThat(loaded.cause())
@@ -214,7 +214,7 @@ class IncomingSnapshotTest implements EngineDirectories {
 
   private void failLoadWith(long bytes) {
     freeBytes = bytes;
-    Arriving stream = send(ID, 0, 2);
+    Incoming stream = send(ID, 0, 2);
     freeBytes = MARGIN_BYTES - 1;
     assertRefused(stream, 2);
     assertThat(removed).hasSize(1);
@@ -237,12 +237,12 @@ class IncomingSnapshotTest implements EngineDirectories {
   }
 
   @Override
-  public void announce(EntryId last) {
+  public void markComplete(EntryId last) {
     throw new AssertionError("Raft has accepted no snapshot");
   }
 
   @Override
-  public void adopt() {
+  public void switchToNext() {
     throw new AssertionError("Raft has accepted no snapshot");
   }
 

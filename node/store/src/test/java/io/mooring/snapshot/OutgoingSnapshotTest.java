@@ -10,7 +10,7 @@ import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 import io.mooring.machine.Commands;
-import io.mooring.peer.SnapshotSource.Opened;
+import io.mooring.peer.SnapshotSource.Outgoing;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import io.vertx.core.Future;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ class OutgoingSnapshotTest {
     assertThat(member.fatals).isEmpty();
   }
 
-  private Opened open() {
+  private Outgoing open() {
     return result(source(Limits.SNAPSHOT_SEND_RATE_BYTES).open(caller));
   }
 
@@ -80,7 +80,7 @@ class OutgoingSnapshotTest {
   /** Each chunk that the receiver takes is progress, however slow it is. */
   @Test
   void aTransferMayTakeHoursWhileItMakesProgress() {
-    Opened snapshot = open();
+    Outgoing snapshot = open();
     int chunks = 0;
     try (TransferReader reader = TransferReader.verifying()) {
       while (!reader.complete()) {
@@ -103,8 +103,8 @@ class OutgoingSnapshotTest {
     AtomicInteger first = new AtomicInteger();
     AtomicInteger second = new AtomicInteger();
     pass(1); // idle time is not saved up
-    Opened one = result(source.open(caller));
-    Opened other = result(source.open(caller));
+    Outgoing one = result(source.open(caller));
+    Outgoing other = result(source.open(caller));
     readAll(one, first);
     readAll(other, second);
     member.scheduler.advance(TimeUnit.SECONDS.toNanos(2));
@@ -112,7 +112,7 @@ class OutgoingSnapshotTest {
     assertThat(second.get()).isBetween(9, 12);
   }
 
-  private static void readAll(Opened snapshot, AtomicInteger wholeChunks) {
+  private static void readAll(Outgoing snapshot, AtomicInteger wholeChunks) {
     snapshot
         .next()
         .onSuccess(
@@ -126,7 +126,7 @@ class OutgoingSnapshotTest {
 
   @Test
   void aStuckReceiverDoesNotHoldResourcesForLong() {
-    Opened snapshot = open();
+    Outgoing snapshot = open();
     result(snapshot.next());
     assertThat(member.pins.count()).isEqualTo(1);
     pass(11);

@@ -56,7 +56,7 @@ class ReadAheadTest {
 
   @AfterEach
   void close() {
-    ranges.end(new CancellationException());
+    ranges.stop(new CancellationException());
     assertThat(memory.usedBytes()).isZero();
     member.engine.close();
   }
@@ -140,7 +140,7 @@ class ReadAheadTest {
   @Test
   void snapshotAndPinAreNotClosedUnderAReader() {
     Future<@Nullable RecordBuffer> next = ranges.next();
-    ranges.end(new CancellationException());
+    ranges.stop(new CancellationException());
     member.scheduler.runReady();
     assertThat(next.failed()).isTrue();
     assertThat(member.engine.stats().openSnapshots()).isEqualTo(1);

@@ -91,7 +91,7 @@ class ScrubberTest {
     live = damaged;
     Future<Void> pass = midPass();
     live = member.engine;
-    scrubber.readFailed(damaged, StoreDamage.found("by a watch"));
+    scrubber.readFailed(damaged, StoreCorruption.exception("by a watch"));
     member.scheduler.advance(MS);
     assertThat(pass.succeeded()).isTrue();
     assertThat(fatals).isEmpty();

@@ -213,7 +213,7 @@ class StoreVerifierTest {
   private void apply(Command command) {
     WriteBatch batch = engine.begin();
     machine.apply(
-        batch, machine.appliedIndex() + 1, 1, command, Effects.NONE, InlineReadBudget.unwanted());
+        batch, machine.appliedIndex() + 1, 1, command, Effects.NONE, InlineReadBudget.noCaller());
     machine.commit(batch);
   }
 
@@ -238,7 +238,7 @@ class StoreVerifierTest {
 
   private static void assertDamaged(MvccEngine damaged, String finding) {
     assertThatThrownBy(() -> StoreVerifier.verify(damaged))
-        .matches(cause -> StoreDamage.proofIn(cause) != null)
+        .matches(cause -> StoreCorruption.findInCauses(cause) != null)
         .hasMessageContaining(finding);
   }
 }

@@ -99,7 +99,7 @@ class CatchUpPinTest {
     FakeWatchStream stream = new FakeWatchStream(Integer.MAX_VALUE);
     WatchSpec spec = HubWorld.watch(1, HubWorld.ALL_KEYS, 20);
     world.client.execute(() -> world.hub.open(stream).create(spec));
-    world.sim.advance(CatchUpPin.HOLD_NS + SECOND_NS);
+    world.sim.advance(CatchUpPin.MAX_STALL_NS + SECOND_NS);
     assertThat(queued).hasSize(1);
     // A second watcher makes the hub look at its pin.
     world.client.execute(
@@ -183,11 +183,11 @@ class CatchUpPinTest {
   void thePinOfAnUnchangedPositionIsReleased() {
     CatchUpPin pin = new CatchUpPin(world.pins);
     long start = world.revision;
-    pin.follow(world.engine, start, 0);
+    pin.moveTo(world.engine, start, 0);
     assertThat(world.pins.lowest()).isEqualTo(start - 1);
-    pin.follow(world.engine, start, 20 * SECOND_NS);
+    pin.moveTo(world.engine, start, 20 * SECOND_NS);
     assertThat(world.pins.lowest()).isEqualTo(start - 1);
-    pin.follow(world.engine, start, CatchUpPin.HOLD_NS);
+    pin.moveTo(world.engine, start, CatchUpPin.MAX_STALL_NS);
     assertThat(world.pins.count()).isZero();
   }
 
@@ -195,15 +195,15 @@ class CatchUpPinTest {
   void thePinFollowsAPositionBelowTheCompactRevision() {
     CatchUpPin pin = new CatchUpPin(world.pins);
     long start = world.revision - 20;
-    pin.follow(world.engine, start, 0);
+    pin.moveTo(world.engine, start, 0);
     world.compactNext = world.revision;
     world.writeBatch(1, 4);
-    pin.follow(world.engine, start + 10, 20 * SECOND_NS);
+    pin.moveTo(world.engine, start + 10, 20 * SECOND_NS);
     assertThat(world.pins.lowest()).isEqualTo(start + 9);
-    pin.follow(world.engine, start + 15, 40 * SECOND_NS);
+    pin.moveTo(world.engine, start + 15, 40 * SECOND_NS);
     assertThat(world.pins.lowest()).isEqualTo(start + 14);
     assertThat(world.pins.count()).isEqualTo(1);
-    pin.follow(world.engine, CatchUpPin.NO_POSITION, 41 * SECOND_NS);
+    pin.moveTo(world.engine, CatchUpPin.NO_POSITION, 41 * SECOND_NS);
     assertThat(world.pins.count()).isZero();
   }
 
@@ -212,7 +212,7 @@ class CatchUpPinTest {
     world.compactNext = world.revision;
     world.writeBatch(1, 4);
     CatchUpPin pin = new CatchUpPin(world.pins);
-    pin.follow(world.engine, 2, 0);
+    pin.moveTo(world.engine, 2, 0);
     assertThat(world.pins.count()).isZero();
   }
 
@@ -220,11 +220,11 @@ class CatchUpPinTest {
   void aBrokenPinIsNotExtended() {
     CatchUpPin pin = new CatchUpPin(world.pins);
     long start = world.revision - 20;
-    pin.follow(world.engine, start, 0);
-    world.pins.expire(CatchUpPin.HOLD_NS + 1);
+    pin.moveTo(world.engine, start, 0);
+    world.pins.expire(CatchUpPin.MAX_STALL_NS + 1);
     world.compactNext = world.revision;
     world.writeBatch(1, 4);
-    pin.follow(world.engine, start + 1, CatchUpPin.HOLD_NS + 2);
+    pin.moveTo(world.engine, start + 1, CatchUpPin.MAX_STALL_NS + 2);
     assertThat(world.pins.count()).isZero();
   }
 }

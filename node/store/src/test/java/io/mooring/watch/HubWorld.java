@@ -238,7 +238,7 @@ public final class HubWorld {
 
   /** Writes one more revision, and compacts all others whatever is pinned. */
   public void compactDespitePins() {
-    pins.expire(client.nowNs() + 2 * CatchUpPin.HOLD_NS);
+    pins.expire(client.nowNs() + 2 * CatchUpPin.MAX_STALL_NS);
     compactNext = revision + 1;
     writeAll(1, 1);
   }

@@ -201,7 +201,7 @@ class WatchHubSimTest {
       boolean drained = client.stream.take(count);
       read(client);
       if (drained) {
-        client.session.drained();
+        client.session.onDrained();
       }
     }
 

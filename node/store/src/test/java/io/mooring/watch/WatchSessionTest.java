@@ -126,7 +126,7 @@ class WatchSessionTest {
         () -> {
           stream.onWrite = () -> stream.take(1);
           stream.take(Integer.MAX_VALUE);
-          session.drained();
+          session.onDrained();
         });
     world.sim.runUntil(() -> world.hub.syncedCount() == 1, 100_000);
     assertThat(lagging()).isEmpty();
@@ -340,7 +340,7 @@ class WatchSessionTest {
     long events = 0;
     while (stream.queuedCount() > 0) {
       if (stream.take(512)) {
-        onLoop(session::drained);
+        onLoop(session::onDrained);
       }
       for (WatchResponse response : stream.taken()) {
         served.add(response.getWatchId());

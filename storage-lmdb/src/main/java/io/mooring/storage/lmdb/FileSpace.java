@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * read only when the disk or the map is nearly full. Until then, all free pages count as
  * fragmented, which does not block any write.
  *
- * <p>Only the writer thread calls {@link #committed}. Any thread may call {@link #sizes}.
+ * <p>Only the writer thread calls {@link #onCommit}. Any thread may call {@link #sizes}.
  */
 final class FileSpace {
 
@@ -28,7 +28,7 @@ final class FileSpace {
    * Map headroom that deletes need. It is too small to admit puts, but large enough for the alarm
    * to clear later.
    */
-  private static final long DELETE_BYTES = 48 * MIB;
+  private static final long DELETE_HEADROOM_BYTES = 48 * MIB;
 
   /**
    * Space mapped beyond the end of the file once a store has filled its map, so that it can replay
@@ -37,7 +37,7 @@ final class FileSpace {
   private static final long EXTRA_MAP_BYTES = 512 * MIB;
 
   /** The free list is read only while the file has less than this much room to grow. */
-  private static final long NEAR_END_BYTES = 1024 * MIB;
+  private static final long NEARLY_FULL_BYTES = 1024 * MIB;
 
   /**
    * Free pages count as contiguous if they can hold a value of this size, as well as the largest
@@ -49,7 +49,7 @@ final class FileSpace {
    * The free list's size is 1/512 of the free space. It is reread after changes that total twice
    * that size.
    */
-  private static final int CHANGED_PART = 256;
+  private static final int REREAD_DIVISOR = 256;
 
   /** Added to the changed bytes for every commit, to account for the pages that it copies. */
   private static final long COMMIT_BYTES = MIB;
@@ -58,7 +58,7 @@ final class FileSpace {
    * The size of all pages, of the pages that contain rows, and of the free pages that are usable
    * for any of the store's values.
    */
-  private record Pages(long fileBytes, long usedBytes, long adjacentBytes) {}
+  private record Pages(long fileBytes, long usedBytes, long contiguousBytes) {}
 
   private final Path data;
   private final int pageBytes;
@@ -78,7 +78,7 @@ final class FileSpace {
    * @param mapBytes the size of the map, from {@link #mapBytes}
    */
   FileSpace(Path directory, int pageBytes, long limitBytes, long mapBytes) {
-    this.data = DataFile.in(directory);
+    this.data = LmdbDataFile.in(directory);
     this.pageBytes = pageBytes;
     this.limitBytes = limitBytes;
     this.mapBytes = mapBytes;
@@ -89,8 +89,8 @@ final class FileSpace {
    * it.
    */
   static long mapBytes(Path directory, long limitBytes) {
-    long fileBytes = fileBytes(DataFile.in(directory));
-    boolean filled = fileBytes > 0 && fileBytes + DELETE_BYTES > limitBytes;
+    long fileBytes = fileBytes(LmdbDataFile.in(directory));
+    boolean filled = fileBytes > 0 && fileBytes + DELETE_HEADROOM_BYTES > limitBytes;
     return filled ? fileBytes + EXTRA_MAP_BYTES : limitBytes;
   }
 
@@ -100,37 +100,37 @@ final class FileSpace {
    * @param writtenBytes the total size of the commit's values
    * @param largestBytes the size of its largest value
    */
-  void committed(Databases.Usage usage, long writtenBytes, long largestBytes) {
+  void onCommit(LmdbDatabases.Usage usage, long writtenBytes, long largestBytes) {
     Pages before = pages;
     largestValueBytes = Math.max(largestValueBytes, largestBytes);
     changedBytes +=
         COMMIT_BYTES + Math.max(writtenBytes, Math.abs(usage.bytes() - before.usedBytes));
     long fileBytes = fileBytes(data);
     long freeBytes = Math.max(0, fileBytes - usage.bytes());
-    long adjacentBytes;
+    long contiguousBytes;
     if (!usage.hasLargeValues()) {
-      adjacentBytes = freeBytes;
+      contiguousBytes = freeBytes;
       changedBytes = fileBytes; // forces a free list read after the first large value
-    } else if (!isNearEnd(fileBytes)) {
-      adjacentBytes = 0;
+    } else if (!isNearlyFull(fileBytes)) {
+      contiguousBytes = 0;
       changedBytes = fileBytes;
-    } else if (changedBytes < freeBytes / CHANGED_PART) {
-      adjacentBytes = Math.max(0, before.adjacentBytes - writtenBytes);
+    } else if (changedBytes < freeBytes / REREAD_DIVISOR) {
+      contiguousBytes = Math.max(0, before.contiguousBytes - writtenBytes);
     } else {
-      adjacentBytes = readAdjacentBytes();
+      contiguousBytes = readContiguousBytes();
       changedBytes = 0;
     }
-    pages = new Pages(fileBytes, usage.bytes(), adjacentBytes);
+    pages = new Pages(fileBytes, usage.bytes(), contiguousBytes);
   }
 
-  private boolean isNearEnd(long fileBytes) {
-    return maxBytes(fileBytes) - fileBytes < NEAR_END_BYTES
-        || data.toFile().getUsableSpace() < NEAR_END_BYTES;
+  private boolean isNearlyFull(long fileBytes) {
+    return maxBytes(fileBytes) - fileBytes < NEARLY_FULL_BYTES
+        || data.toFile().getUsableSpace() < NEARLY_FULL_BYTES;
   }
 
-  private long readAdjacentBytes() {
+  private long readContiguousBytes() {
     try {
-      return FreeList.bytesFor(largestValueBytes, data, pageBytes);
+      return FreeList.usableBytesFor(largestValueBytes, data, pageBytes);
     } catch (IOException | ArithmeticException e) {
       // The result is only an estimate, so this is not fatal.
       LoggerFactory.getLogger(FileSpace.class)
@@ -148,7 +148,7 @@ final class FileSpace {
   Sizes sizes() {
     Pages now = pages;
     long fileBytes = now.fileBytes;
-    long scatteredBytes = Math.max(0, fileBytes - now.usedBytes - now.adjacentBytes);
+    long scatteredBytes = Math.max(0, fileBytes - now.usedBytes - now.contiguousBytes);
     return new Sizes(fileBytes, now.usedBytes, 0, 0, scatteredBytes, maxBytes(fileBytes));
   }
 
@@ -157,7 +157,7 @@ final class FileSpace {
    * and not for new data.
    */
   private long maxBytes(long fileBytes) {
-    return Math.min(mapBytes, Math.max(limitBytes, fileBytes + DELETE_BYTES));
+    return Math.min(mapBytes, Math.max(limitBytes, fileBytes + DELETE_HEADROOM_BYTES));
   }
 
   /**

@@ -7,18 +7,18 @@ import java.util.BitSet;
 
 /**
  * The free pages of an environment. LMDB keeps them in a tree that lmdbjava cannot open, so this
- * class reads the {@link DataFile} directly. No write transaction may be open while it does.
+ * class reads the {@link LmdbDataFile} directly. No write transaction may be open while it does.
  */
 final class FreeList {
 
-  private final DataFile file;
-  private final DataFile.Meta meta;
+  private final LmdbDataFile file;
+  private final LmdbDataFile.Meta meta;
   private final BitSet free = new BitSet();
 
-  private FreeList(DataFile file) throws IOException {
+  private FreeList(LmdbDataFile file) throws IOException {
     this.file = file;
     this.meta = file.newestMeta();
-    if (meta.free().root() != DataFile.NO_PAGE) {
+    if (meta.free().root() != LmdbDataFile.NO_PAGE) {
       read(meta.free().root(), meta.free().depth());
     }
   }
@@ -26,9 +26,9 @@ final class FreeList {
   /**
    * Returns how much of the free space can hold values of the given size, each in contiguous pages.
    */
-  static long bytesFor(long valueBytes, Path data, int pageBytes) throws IOException {
-    try (DataFile file = new DataFile(data)) {
-      long runPages = (PageFormat.HEADER_BYTES + valueBytes + pageBytes - 1) / pageBytes;
+  static long usableBytesFor(long valueBytes, Path data, int pageBytes) throws IOException {
+    try (LmdbDataFile file = new LmdbDataFile(data)) {
+      long runPages = (LmdbPageFormat.HEADER_BYTES + valueBytes + pageBytes - 1) / pageBytes;
       return new FreeList(file).pagesInRunsOf(runPages) * pageBytes;
     }
   }
@@ -39,28 +39,28 @@ final class FreeList {
    * write a page that is allocated and freed in the same transaction. Called before LMDB maps the
    * file.
    */
-  static void checkNotCut(Path data) {
-    if (DataFile.isBlank(data)) {
+  static void checkNotTruncated(Path data) {
+    if (LmdbDataFile.isMissingOrEmpty(data)) {
       return;
     }
-    try (DataFile file = new DataFile(data)) {
+    try (LmdbDataFile file = new LmdbDataFile(data)) {
       long end = file.pageCount();
       long lastPage = file.newestMeta().lastPage();
       if (end <= lastPage
           && new FreeList(file).free.nextClearBit(Math.toIntExact(end)) <= lastPage) {
-        throw file.cut();
+        throw file.truncated();
       }
     } catch (IOException e) {
-      throw DataFile.unreadable(data, e);
+      throw LmdbDataFile.unreadable(data, e);
     }
   }
 
   /** Returns the file's size up to the end of its last page, or 0 if the file is missing. */
   static long bytesToLastPage(Path data) throws IOException {
-    if (DataFile.isBlank(data)) {
+    if (LmdbDataFile.isMissingOrEmpty(data)) {
       return 0;
     }
-    try (DataFile file = new DataFile(data)) {
+    try (LmdbDataFile file = new LmdbDataFile(data)) {
       long lastPage = Math.max(file.meta(0).lastPage(), file.meta(1).lastPage());
       return Math.min(file.pageCount(), lastPage + 1) * file.pageBytes();
     }
@@ -77,11 +77,12 @@ final class FreeList {
   }
 
   private void read(long number, int depth) throws IOException {
-    ByteBuffer page = file.page(meta, number, depth > 1 ? PageFormat.BRANCH : PageFormat.LEAF);
-    for (int row = 0; row < PageFormat.rows(page); row++) {
-      int node = PageFormat.node(page, row);
+    ByteBuffer page =
+        file.page(meta, number, depth > 1 ? LmdbPageFormat.BRANCH : LmdbPageFormat.LEAF);
+    for (int row = 0; row < LmdbPageFormat.rows(page); row++) {
+      int node = LmdbPageFormat.node(page, row);
       if (depth > 1) {
-        read(PageFormat.child(page, node), depth - 1);
+        read(LmdbPageFormat.child(page, node), depth - 1);
       } else {
         file.readFreePages(meta, page, node, freePage -> free.set(Math.toIntExact(freePage)));
       }

@@ -1,13 +1,13 @@
 package io.mooring.storage.lmdb;
 
-import static io.mooring.storage.lmdb.PageFormat.FLAGS_AT;
-import static io.mooring.storage.lmdb.PageFormat.HEADER_BYTES;
-import static io.mooring.storage.lmdb.PageFormat.LEAF;
-import static io.mooring.storage.lmdb.PageFormat.LOWER_AT;
-import static io.mooring.storage.lmdb.PageFormat.NODE_FLAGS_AT;
-import static io.mooring.storage.lmdb.PageFormat.NODE_HEADER_BYTES;
-import static io.mooring.storage.lmdb.PageFormat.NODE_KEY_BYTES_AT;
-import static io.mooring.storage.lmdb.PageFormat.OFFSET_BYTES;
+import static io.mooring.storage.lmdb.LmdbPageFormat.FLAGS_AT;
+import static io.mooring.storage.lmdb.LmdbPageFormat.HEADER_BYTES;
+import static io.mooring.storage.lmdb.LmdbPageFormat.LEAF;
+import static io.mooring.storage.lmdb.LmdbPageFormat.LOWER_AT;
+import static io.mooring.storage.lmdb.LmdbPageFormat.NODE_FLAGS_AT;
+import static io.mooring.storage.lmdb.LmdbPageFormat.NODE_HEADER_BYTES;
+import static io.mooring.storage.lmdb.LmdbPageFormat.NODE_KEY_BYTES_AT;
+import static io.mooring.storage.lmdb.LmdbPageFormat.OFFSET_BYTES;
 
 import com.kenai.jffi.MemoryIO;
 import com.kenai.jffi.PageManager;
@@ -18,9 +18,9 @@ import java.nio.ByteOrder;
  * Reads rows directly from the leaf page at which a read transaction's cursor is positioned. This
  * avoids one native call per row, which would cost as much as reading the row.
  *
- * <p>{@link PageFormat} describes the layout. A page is used only if this class finds the cursor's
- * current row at the same address as LMDB did. Otherwise, and for values on overflow pages, {@link
- * #enter} and {@link #next} return false and the caller must fall back to the cursor.
+ * <p>{@link LmdbPageFormat} describes the layout. A page is used only if this class finds the
+ * cursor's current row at the same address as LMDB did. Otherwise, and for values on overflow
+ * pages, {@link #enter} and {@link #next} return false and the caller must fall back to the cursor.
  *
  * <p>The returned buffers are valid until the next call. They point to pages that do not change
  * during the read transaction. Not thread-safe.
@@ -68,7 +68,7 @@ final class LeafPage {
 
   /** Never read. It keeps the JIT compiler from eliminating the prefetch. */
   @SuppressWarnings("unused")
-  private long seen;
+  private long prefetched;
 
   LeafPage(Geometry geometry) {
     pageBytes = geometry.pageBytes;
@@ -94,8 +94,8 @@ final class LeafPage {
       pageAt = (int) (start - windowAddress);
       prefetch();
       if (window.getChar(pageAt + FLAGS_AT) != LEAF
-          || !PageFormat.isPacked(window, pageAt, pageBytes)) {
-        throw LmdbErrors.damaged("page " + window.getLong(pageAt) + " has lost or misplaced rows");
+          || !LmdbPageFormat.isPacked(window, pageAt, pageBytes)) {
+        throw LmdbErrors.corrupt("page " + window.getLong(pageAt) + " has lost or misplaced rows");
       }
     }
     if (rowValue.remaining() == 0
@@ -138,7 +138,7 @@ final class LeafPage {
     for (int at = pageAt; at < end; at += CACHE_LINE_BYTES) {
       sum += window.getLong(at);
     }
-    seen = sum;
+    prefetched = sum;
   }
 
   private int offset(int row) {

@@ -26,18 +26,18 @@ final class LmdbCursor implements StoreCursor {
   private final Cursor<ByteBuffer> root;
 
   /**
-   * The root cursor's page, valid if {@link #pageKnown} is set. If {@link #pageShown} is set, its
-   * position is ahead of the cursor's.
+   * The root cursor's page, valid if {@link #pageKnown} is set. If {@link #pageAheadOfCursor} is
+   * set, its position is ahead of the cursor's.
    */
   private final LeafPage page;
 
   private boolean pageKnown;
-  private boolean pageShown;
+  private boolean pageAheadOfCursor;
   private final boolean shortKeys;
   private @Nullable Cursor<ByteBuffer> nodes;
   private final List<Level> path = new ArrayList<>();
-  private boolean placed;
-  private boolean ended;
+  private boolean positioned;
+  private boolean exhausted;
   private boolean closed;
 
   LmdbCursor(LmdbView view, NativeTxn transaction, Space space) {
@@ -51,21 +51,21 @@ final class LmdbCursor implements StoreCursor {
   @Override
   public boolean seek(byte[] from) {
     view.checkOpen();
-    placed = true;
+    positioned = true;
     path.clear();
     pageKnown = false;
-    pageShown = false;
+    pageAheadOfCursor = false;
     try {
       boolean plain = shortKeys || from.length <= LongKeys.PLAIN_BYTES;
-      ended = !(plain ? seekPlain(from) : seekLong(from));
-      return !ended;
+      exhausted = !(plain ? seekPlain(from) : seekLong(from));
+      return !exhausted;
     } catch (RuntimeException e) {
       throw view.error(e);
     }
   }
 
   private boolean seekPlain(byte[] from) {
-    return settle(root.get(transaction.key(from), GetOp.MDB_SET_RANGE));
+    return advanceToCompleteKey(root.get(transaction.key(from), GetOp.MDB_SET_RANGE));
   }
 
   private boolean seekLong(byte[] from) {
@@ -73,18 +73,18 @@ final class LmdbCursor implements StoreCursor {
     int offset = 0;
     while (true) {
       boolean onward = from.length - offset > LongKeys.PLAIN_BYTES;
-      ByteBuffer wanted = LongKeys.stored(transaction, node, from, offset, onward);
+      ByteBuffer wanted = LongKeys.fragmentKey(transaction, node, from, offset, onward);
       int wantedBytes = wanted.remaining();
       Cursor<ByteBuffer> cursor = node == LongKeys.ROOT ? root : nodes();
       if (!cursor.get(wanted, GetOp.MDB_SET_RANGE)) {
-        return settle(false);
+        return advanceToCompleteKey(false);
       }
       boolean exact =
           onward
               && cursor.key().remaining() == wantedBytes
               && cursor.key().mismatch(wanted.rewind()) < 0;
       if (!exact) {
-        return settle(true);
+        return advanceToCompleteKey(true);
       }
       node = cursor.val().getLong(0);
       int end = offset + LongKeys.PLAIN_BYTES;
@@ -96,17 +96,17 @@ final class LmdbCursor implements StoreCursor {
   @Override
   public boolean next() {
     view.checkOpen();
-    if (ended) {
+    if (exhausted) {
       return false;
     }
     try {
-      if (!placed) {
-        placed = true;
-        ended = !settle(root.first());
+      if (!positioned) {
+        positioned = true;
+        exhausted = !advanceToCompleteKey(root.first());
       } else {
-        ended = !settle(path.isEmpty() ? nextInRoot() : nodes().next());
+        exhausted = !advanceToCompleteKey(path.isEmpty() ? nextInRoot() : nodes().next());
       }
-      return !ended;
+      return !exhausted;
     } catch (RuntimeException e) {
       throw view.error(e);
     }
@@ -122,10 +122,10 @@ final class LmdbCursor implements StoreCursor {
       pageKnown = true;
     }
     if (page.next()) {
-      pageShown = true;
+      pageAheadOfCursor = true;
       return true;
     }
-    settleRootCursor();
+    syncRootCursor();
     boolean hasRow = root.next();
     if (hasRow) {
       page.enter(root.key(), root.val());
@@ -134,12 +134,12 @@ final class LmdbCursor implements StoreCursor {
   }
 
   /** Moves the root cursor to the current row, if direct page reads have advanced past it. */
-  private void settleRootCursor() {
-    if (pageShown) {
-      pageShown = false;
+  private void syncRootCursor() {
+    if (pageAheadOfCursor) {
+      pageAheadOfCursor = false;
       ByteBuffer shown = transaction.emptyKey().put(page.key()).flip();
       if (!root.get(shown, GetOp.MDB_SET_RANGE)) {
-        throw LmdbErrors.damaged("a row of a page is not in its database");
+        throw LmdbErrors.corrupt("a row of a page is not in its database");
       }
     }
   }
@@ -151,14 +151,14 @@ final class LmdbCursor implements StoreCursor {
    * @param moved whether the current level's cursor has found a row
    * @return false at the end of the space
    */
-  private boolean settle(boolean moved) {
+  private boolean advanceToCompleteKey(boolean moved) {
     boolean hasRow = moved;
     while (true) {
       if (path.isEmpty()) {
         if (!hasRow || shortKeys || rootKey().remaining() <= LongKeys.PLAIN_BYTES) {
           return hasRow;
         }
-        settleRootCursor();
+        syncRootCursor();
         hasRow = enterNode(root, 0);
       } else if (!hasRow || nodes().key().getLong(0) != currentNode()) {
         hasRow = leaveNode();
@@ -171,7 +171,7 @@ final class LmdbCursor implements StoreCursor {
   }
 
   private ByteBuffer rootKey() {
-    return pageShown ? page.key() : root.key();
+    return pageAheadOfCursor ? page.key() : root.key();
   }
 
   private long currentNode() {
@@ -188,7 +188,7 @@ final class LmdbCursor implements StoreCursor {
     long node = cursor.val().getLong(0);
     if (!path.isEmpty()
         && node <= currentNode()) { // child numbers always increase, so this may be a cycle
-      throw LmdbErrors.damaged("a long key leads back to node " + node);
+      throw LmdbErrors.corrupt("a long key leads back to node " + node);
     }
     path.add(new Level(node, fragment));
     return nodes().get(transaction.emptyKey().putLong(node).flip(), GetOp.MDB_SET_RANGE);
@@ -239,7 +239,7 @@ final class LmdbCursor implements StoreCursor {
     if (!path.isEmpty()) {
       return nodes().val();
     }
-    return pageShown ? page.value() : root.val();
+    return pageAheadOfCursor ? page.value() : root.val();
   }
 
   /** Frees the native cursors. The view calls this for cursors that are still open. */

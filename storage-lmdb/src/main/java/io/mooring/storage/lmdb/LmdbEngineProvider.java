@@ -21,13 +21,13 @@ public final class LmdbEngineProvider implements EngineProvider {
    * The overlay gets up to 1/8 of the heap, and the caches at most half as much, because LMDB
    * relies on the OS page cache.
    */
-  private static final int HEAP_SHARE = 8;
+  private static final int HEAP_DIVISOR = 8;
 
   /**
    * Reading from the OS page cache is nearly as fast as a heap cache hit, so a fraction of the
    * cache budget is enough.
    */
-  private static final int CACHE_PART = 4;
+  private static final int CACHE_DIVISOR = 4;
 
   private static final EngineOption<Long> MAP_BYTES =
       EngineOption.bytes(
@@ -68,7 +68,7 @@ public final class LmdbEngineProvider implements EngineProvider {
    */
   @Override
   public void warmUp() {
-    NativeLibrary.load();
+    LmdbNativeLibrary.load();
   }
 
   @Override
@@ -78,7 +78,7 @@ public final class LmdbEngineProvider implements EngineProvider {
 
   @Override
   public MvccEngine open(EngineConfig config) {
-    NativeLibrary.load();
+    LmdbNativeLibrary.load();
     LmdbStore store =
         LmdbStore.open(
             config.directory(),
@@ -93,18 +93,18 @@ public final class LmdbEngineProvider implements EngineProvider {
 
   @Override
   public MvccEngine openReadOnly(EngineConfig config) {
-    NativeLibrary.load();
+    LmdbNativeLibrary.load();
     OrderedStore store = LmdbStore.openReadOnly(config.directory());
     return OrderedEngine.openWithoutThread(
         name(), config, profile(config), ValueLayout.of(config), store);
   }
 
   private static OrderedProfile profile(EngineConfig config) {
-    long heapShare = config.heapBytes() / HEAP_SHARE;
+    long heapShare = config.heapBytes() / HEAP_DIVISOR;
     return OrderedProfile.lazy(
         config
             .option(OrderedProfile.CACHE_BYTES)
-            .orElse(Math.min(config.cacheBytes() / CACHE_PART, heapShare / 2)),
+            .orElse(Math.min(config.cacheBytes() / CACHE_DIVISOR, heapShare / 2)),
         Math.min(OrderedProfile.LAZY_OVERLAY_BYTES, heapShare));
   }
 }

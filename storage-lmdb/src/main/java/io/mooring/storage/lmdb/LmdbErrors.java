@@ -48,7 +48,7 @@ final class LmdbErrors {
         || (known.getResultCode() == EIO && directory.toFile().getUsableSpace() < FULL_BYTES);
   }
 
-  static EngineException damaged(String finding) {
+  static EngineException corrupt(String finding) {
     return new EngineException(Kind.CORRUPT, "LMDB's data.mdb is corrupted: " + finding, null);
   }
 
@@ -57,7 +57,7 @@ final class LmdbErrors {
   }
 
   /** Whether the OS could not provide the address space for the map. */
-  static boolean outOfAddresses(LmdbException cause) {
+  static boolean isOutOfAddressSpace(LmdbException cause) {
     return cause instanceof LmdbNativeException known && known.getResultCode() == ENOMEM;
   }
 
@@ -71,7 +71,7 @@ final class LmdbErrors {
       return Kind.FULL;
     }
     // Only these two are caused by page contents. MDB_PANIC follows a failed meta page write.
-    // MDB_INVALID refers to lock.mdb, because DataFile has already validated the meta pages.
+    // MDB_INVALID refers to lock.mdb, because LmdbDataFile has already validated the meta pages.
     if (cause instanceof LmdbNativeException.PageCorruptedException
         || cause instanceof LmdbNativeException.PageNotFoundException) {
       return Kind.CORRUPT;
@@ -95,7 +95,7 @@ final class LmdbErrors {
     if (cause instanceof LmdbNativeException.PanicException) {
       return "an earlier commit failed; check the disk and its free space, then restart the member";
     }
-    if (cause instanceof LmdbException refusal && outOfAddresses(refusal)) {
+    if (cause instanceof LmdbException rejection && isOutOfAddressSpace(rejection)) {
       return text(cause) + "; increase the virtual memory limit (ulimit -v)";
     }
     return switch (kind(cause)) {

@@ -67,7 +67,7 @@ final class LmdbStore implements OrderedStore {
 
   private final Path directory;
   private final Env<ByteBuffer> env;
-  private final Databases databases;
+  private final LmdbDatabases databases;
   private final FileSpace space;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -84,11 +84,11 @@ final class LmdbStore implements OrderedStore {
   private LmdbStore(Path directory, Env<ByteBuffer> env, long limitBytes, long mapBytes) {
     this.directory = directory;
     this.env = env;
-    databases = new Databases(env);
+    databases = new LmdbDatabases(env);
     space = new FileSpace(directory, env.stat().pageSize, limitBytes, mapBytes);
     env.readerCheck();
     try (Txn<ByteBuffer> now = env.txnRead()) {
-      space.committed(databases.usage(now), 0, 0);
+      space.onCommit(databases.usage(now), 0, 0);
     }
   }
 
@@ -112,7 +112,7 @@ final class LmdbStore implements OrderedStore {
    * or some of its databases, in which case an empty store is returned.
    */
   static OrderedStore openReadOnly(Path directory) {
-    if (Databases.areIncomplete(DataFile.in(directory))) {
+    if (LmdbDatabases.areIncomplete(LmdbDataFile.in(directory))) {
       return OrderedStore.empty();
     }
     return open(
@@ -126,7 +126,7 @@ final class LmdbStore implements OrderedStore {
 
   private static LmdbStore open(
       Path directory, long largestMapBytes, BufferProxy<ByteBuffer> proxy, EnvFlags... flags) {
-    FreeList.checkNotCut(DataFile.in(directory));
+    FreeList.checkNotTruncated(LmdbDataFile.in(directory));
     long limitBytes = largestMapBytes;
     while (true) {
       long mapBytes = FileSpace.mapBytes(directory, limitBytes);
@@ -134,9 +134,9 @@ final class LmdbStore implements OrderedStore {
         Env<ByteBuffer> env =
             Env.create(proxy)
                 .setMapSize(mapBytes)
-                .setMaxDbs(Databases.COUNT)
+                .setMaxDbs(LmdbDatabases.COUNT)
                 .setMaxReaders(readerSlots(Runtime.getRuntime().availableProcessors()))
-                .open(forBinding(directory), PRIVATE_FILES, flags);
+                .open(encodePathForBinding(directory), PRIVATE_FILES, flags);
         try {
           if (!env.isReadOnly()) {
             logMap(largestMapBytes, limitBytes, mapBytes);
@@ -150,7 +150,7 @@ final class LmdbStore implements OrderedStore {
         // The binding recognizes only Unix error numbers.
         throw LmdbErrors.of(directory, unknownToBinding);
       } catch (LmdbException e) {
-        if (!LmdbErrors.outOfAddresses(e) || limitBytes <= SMALLEST_MAP_BYTES) {
+        if (!LmdbErrors.isOutOfAddressSpace(e) || limitBytes <= SMALLEST_MAP_BYTES) {
           throw LmdbErrors.of(directory, e);
         }
         limitBytes /= 2;
@@ -162,7 +162,7 @@ final class LmdbStore implements OrderedStore {
    * Re-encodes a path for the binding, which uses the default charset even if file names use a
    * different one.
    */
-  private static File forBinding(Path directory) {
+  private static File encodePathForBinding(Path directory) {
     byte[] wanted = directory.toAbsolutePath().toString().getBytes(OperatingSystem.PATH_CHARSET);
     String spelled = new String(wanted, Charset.defaultCharset());
     if (!Arrays.equals(spelled.getBytes(Charset.defaultCharset()), wanted)) {
@@ -227,11 +227,11 @@ final class LmdbStore implements OrderedStore {
     }
   }
 
-  /** Called after a commit. See {@link FileSpace#committed} for the size parameters. */
-  void committed(long sequence, Databases.Usage usage, long writtenBytes, long largestBytes) {
-    space.committed(usage, writtenBytes, largestBytes);
+  /** Called after a commit. See {@link FileSpace#onCommit} for the size parameters. */
+  void onCommit(long sequence, LmdbDatabases.Usage usage, long writtenBytes, long largestBytes) {
+    space.onCommit(usage, writtenBytes, largestBytes);
     if (readAheadLimit != null) {
-      readAheadLimit.committed(usage.bytes());
+      readAheadLimit.onCommit(usage.bytes());
     }
     if (++commits % READER_CHECK_COMMITS == 0) {
       env.readerCheck();
@@ -277,7 +277,7 @@ final class LmdbStore implements OrderedStore {
   }
 
   /** Returns a closed view's read transaction to the pool, and trims the pool. */
-  void giveBack(NativeTxn transaction) {
+  void returnToPool(NativeTxn transaction) {
     try {
       transaction.txn.reset();
       lock.lock();
@@ -333,7 +333,7 @@ final class LmdbStore implements OrderedStore {
   void copyTo(Path target) {
     addUser(false);
     try {
-      env.copy(forBinding(target), CopyFlags.MDB_CP_COMPACT);
+      env.copy(encodePathForBinding(target), CopyFlags.MDB_CP_COMPACT);
     } catch (RuntimeException e) {
       throw LmdbErrors.of(directory, e);
     } finally {

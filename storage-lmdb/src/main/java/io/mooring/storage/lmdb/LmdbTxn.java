@@ -28,7 +28,7 @@ final class LmdbTxn implements StoreTxn {
   @Override
   public void put(Space space, byte[] key, ByteBuffer value) {
     try {
-      ByteBuffer whole = counted(value);
+      ByteBuffer whole = recordValue(value);
       if (key.length > LongKeys.PLAIN_BYTES) {
         LongKeys.put(transaction, space, key, whole);
       } else {
@@ -42,7 +42,7 @@ final class LmdbTxn implements StoreTxn {
   @Override
   public void append(Space space, byte[] key, ByteBuffer value) {
     try {
-      ByteBuffer whole = counted(value);
+      ByteBuffer whole = recordValue(value);
       cursor(space).put(transaction.key(key), whole, PutFlags.MDB_APPEND);
     } catch (RuntimeException e) {
       throw LmdbErrors.of(store.directory(), e);
@@ -53,7 +53,7 @@ final class LmdbTxn implements StoreTxn {
    * Records a value's size, and returns a buffer that starts at position 0, which is where LMDB
    * reads from.
    */
-  private ByteBuffer counted(ByteBuffer value) {
+  private ByteBuffer recordValue(ByteBuffer value) {
     writtenBytes += value.remaining();
     largestValueBytes = Math.max(largestValueBytes, value.remaining());
     return value.position() == 0 ? value : value.slice();
@@ -116,12 +116,12 @@ final class LmdbTxn implements StoreTxn {
   @Override
   public void commit(long sequence) {
     try {
-      Databases.Usage usage = transaction.databases.usage(transaction.txn);
+      LmdbDatabases.Usage usage = transaction.databases.usage(transaction.txn);
       done = true;
       closeCursors();
       transaction.txn.commit();
       transaction.txn.close();
-      store.committed(sequence, usage, writtenBytes, largestValueBytes);
+      store.onCommit(sequence, usage, writtenBytes, largestValueBytes);
     } catch (RuntimeException e) {
       throw LmdbErrors.of(store.directory(), e);
     } finally {

@@ -77,6 +77,6 @@ final class LmdbView implements StoreView {
       cursor.release();
     }
     cursors.clear();
-    store.giveBack(transaction);
+    store.returnToPool(transaction);
   }
 }

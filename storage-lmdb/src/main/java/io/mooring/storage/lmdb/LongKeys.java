@@ -66,14 +66,15 @@ final class LongKeys {
       long child;
       if (next == null) {
         child = newNode(transaction);
-        store(transaction, space, node, stored(transaction, node, key, offset, true), child);
+        putChildLink(
+            transaction, space, node, fragmentKey(transaction, node, key, offset, true), child);
       } else {
         child = next.getLong();
       }
       node = child;
       offset += PLAIN_BYTES;
     }
-    ByteBuffer fragment = stored(transaction, node, key, offset, false);
+    ByteBuffer fragment = fragmentKey(transaction, node, key, offset, false);
     if (node == ROOT) {
       transaction.databases.of(space).put(transaction.txn, fragment, value);
     } else {
@@ -95,11 +96,11 @@ final class LongKeys {
       node = next.getLong();
       offset += PLAIN_BYTES;
     }
-    remove(transaction, space, node, stored(transaction, node, key, offset, false));
+    remove(transaction, space, node, fragmentKey(transaction, node, key, offset, false));
     for (int i = path.size() - 1; i >= 0 && isEmpty(transaction, node); i--) {
       node = path.get(i);
       offset -= PLAIN_BYTES;
-      remove(transaction, space, node, stored(transaction, node, key, offset, true));
+      remove(transaction, space, node, fragmentKey(transaction, node, key, offset, true));
     }
   }
 
@@ -107,29 +108,29 @@ final class LongKeys {
    * Returns the stored key for a fragment, in a borrowed buffer.
    *
    * @param offset where the fragment starts in the key
-   * @param onward whether the key continues in another node
+   * @param continues whether the key continues in another node
    */
-  static ByteBuffer stored(
-      NativeTxn transaction, long node, byte[] key, int offset, boolean onward) {
+  static ByteBuffer fragmentKey(
+      NativeTxn transaction, long node, byte[] key, int offset, boolean continues) {
     ByteBuffer stored = transaction.emptyKey();
     if (node != ROOT) {
       stored.putLong(node);
     }
-    if (onward) {
+    if (continues) {
       return stored.put(key, offset, PLAIN_BYTES).put((byte) 0).flip();
     }
     return stored.put(key, offset, key.length - offset).flip();
   }
 
   private static @Nullable ByteBuffer lookUp(
-      NativeTxn transaction, Space space, long node, byte[] key, int offset, boolean onward) {
-    ByteBuffer stored = stored(transaction, node, key, offset, onward);
+      NativeTxn transaction, Space space, long node, byte[] key, int offset, boolean continues) {
+    ByteBuffer stored = fragmentKey(transaction, node, key, offset, continues);
     return node == ROOT
         ? transaction.databases.of(space).get(transaction.txn, stored)
         : transaction.databases.longKeys().get(transaction.txn, stored);
   }
 
-  private static void store(
+  private static void putChildLink(
       NativeTxn transaction, Space space, long node, ByteBuffer stored, long child) {
     ByteBuffer value = transaction.number(child);
     if (node == ROOT) {

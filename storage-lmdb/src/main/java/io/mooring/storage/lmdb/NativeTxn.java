@@ -12,11 +12,11 @@ import org.lmdbjava.Txn;
 final class NativeTxn {
 
   final Txn<ByteBuffer> txn;
-  final Databases databases;
+  final LmdbDatabases databases;
   private final ByteBuffer key = ByteBuffer.allocateDirect(LongKeys.MAX_STORED_BYTES);
   private final ByteBuffer number = ByteBuffer.allocateDirect(Long.BYTES);
 
-  NativeTxn(Txn<ByteBuffer> txn, Databases databases) {
+  NativeTxn(Txn<ByteBuffer> txn, LmdbDatabases databases) {
     this.txn = txn;
     this.databases = databases;
   }

@@ -1,8 +1,8 @@
 package io.mooring.storage.lmdb;
 
 import io.mooring.api.storage.FileCheck;
-import io.mooring.storage.lmdb.DataFile.Meta;
-import io.mooring.storage.lmdb.DataFile.Tree;
+import io.mooring.storage.lmdb.LmdbDataFile.Meta;
+import io.mooring.storage.lmdb.LmdbDataFile.Tree;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -44,7 +44,7 @@ final class PageCheck implements FileCheck {
   private static final byte[] FIRST = {};
 
   private final Path data;
-  private final @Nullable LmdbStore open;
+  private final @Nullable LmdbStore openStore;
 
   // Where the next step resumes. Tree 0 is the free page tree, and the named databases follow.
   private int treeIndex;
@@ -60,22 +60,24 @@ final class PageCheck implements FileCheck {
   /**
    * Creates a check for a directory.
    *
-   * @param open the store that has the directory open, or null if there is none
+   * @param openStore the store that has the directory open, or null if there is none
    */
-  PageCheck(Path directory, @Nullable LmdbStore open) {
-    this.data = DataFile.in(directory);
-    this.open = open;
+  PageCheck(Path directory, @Nullable LmdbStore openStore) {
+    this.data = LmdbDataFile.in(directory);
+    this.openStore = openStore;
   }
 
   @Override
   public boolean step() {
-    if (open == null && DataFile.isBlank(data)) {
+    if (openStore == null && LmdbDataFile.isMissingOrEmpty(data)) {
       return false;
     }
-    try (DataFile file = new DataFile(data)) {
-      return open == null ? new Step(file, file.newestMeta()).run() : stepBesideWriter(open, file);
+    try (LmdbDataFile file = new LmdbDataFile(data)) {
+      return openStore == null
+          ? new Step(file, file.newestMeta()).run()
+          : stepOnOpenStore(openStore, file);
     } catch (IOException e) {
-      throw DataFile.unreadable(data, e);
+      throw LmdbDataFile.unreadable(data, e);
     }
   }
 
@@ -83,7 +85,7 @@ final class PageCheck implements FileCheck {
    * Runs a step while the writer may be committing. A view keeps the writer from reusing its
    * commit's pages, but not from overwriting its meta page.
    */
-  private boolean stepBesideWriter(LmdbStore store, DataFile file) throws IOException {
+  private boolean stepOnOpenStore(LmdbStore store, LmdbDataFile file) throws IOException {
     try (LmdbView view = store.view()) {
       Meta meta = file.meta(view.commit());
       try (LmdbView later = store.view()) {
@@ -92,8 +94,8 @@ final class PageCheck implements FileCheck {
         }
       }
       if (meta.commit() != view.commit()) {
-        throw file.damaged(
-            view.commit() % DataFile.META_PAGES, "does not belong to the latest commit");
+        throw file.corrupt(
+            view.commit() % LmdbDataFile.META_PAGES, "does not belong to the latest commit");
       }
       return new Step(file, meta).run();
     }
@@ -101,11 +103,11 @@ final class PageCheck implements FileCheck {
 
   /** One step of the check, which reads a single commit. */
   private final class Step {
-    private final DataFile file;
+    private final LmdbDataFile file;
     private final Meta meta;
     private long pagesRead;
 
-    Step(DataFile file, Meta meta) {
+    Step(LmdbDataFile file, Meta meta) {
       this.file = file;
       this.meta = meta;
     }
@@ -116,18 +118,18 @@ final class PageCheck implements FileCheck {
       if (meta.lastPage() >= Integer.MAX_VALUE || (firstMeta != null && !firstMeta.equals(meta))) {
         seen = null;
       }
-      if (firstMeta == null && meta.main().root() != DataFile.NO_PAGE) {
-        claim(meta.main().root());
+      if (firstMeta == null && meta.main().root() != LmdbDataFile.NO_PAGE) {
+        markReferenced(meta.main().root());
       }
       firstMeta = Objects.requireNonNullElse(firstMeta, meta);
       for (; treeIndex < trees.size(); treeIndex++) {
         Tree tree = trees.get(treeIndex);
-        checkRecord(tree, inFreePages());
+        checkTreeDescriptor(tree, inFreePageTree());
         if (tree.depth() > 0 && !walk(tree.root(), tree.depth(), FIRST, null)) {
           return true;
         }
         if (seen != null && treeRows != tree.rows()) {
-          throw file.damaged(
+          throw file.corrupt(
               tree.root(), "leads to %s rows instead of %s".formatted(treeRows, tree.rows()));
         }
         from = FIRST;
@@ -143,34 +145,35 @@ final class PageCheck implements FileCheck {
     private List<Tree> trees() throws IOException {
       List<Tree> trees = new ArrayList<>(List.of(meta.free()));
       Tree main = meta.main();
-      checkRecord(main, false);
+      checkTreeDescriptor(main, false);
       if (main.depth() == 0) {
         return trees;
       }
-      ByteBuffer page = file.page(meta, main.root(), PageFormat.LEAF);
-      for (int row = 0; row < PageFormat.rows(page); row++) {
-        int node = PageFormat.node(page, row);
-        if (page.getChar(node + PageFormat.NODE_FLAGS_AT) != PageFormat.VALUE_IS_TREE
-            || PageFormat.valueBytes(page, node) != Tree.BYTES
-            || !Databases.isName(new String(storedKey(page, node), StandardCharsets.US_ASCII))) {
-          throw file.damaged(main.root(), "has a row that is not a database");
+      ByteBuffer page = file.page(meta, main.root(), LmdbPageFormat.LEAF);
+      for (int row = 0; row < LmdbPageFormat.rows(page); row++) {
+        int node = LmdbPageFormat.node(page, row);
+        if (page.getChar(node + LmdbPageFormat.NODE_FLAGS_AT) != LmdbPageFormat.VALUE_IS_TREE
+            || LmdbPageFormat.valueBytes(page, node) != Tree.BYTES
+            || !LmdbDatabases.isDatabaseName(
+                new String(storedKey(page, node), StandardCharsets.US_ASCII))) {
+          throw file.corrupt(main.root(), "has a row that is not a database");
         }
-        trees.add(Tree.at(page, PageFormat.valueAt(page, node)));
+        trees.add(Tree.at(page, LmdbPageFormat.valueAt(page, node)));
       }
-      if (main.depth() != 1 || main.rows() != PageFormat.rows(page)) {
-        throw file.damaged(main.root(), "does not list all databases");
+      if (main.depth() != 1 || main.rows() != LmdbPageFormat.rows(page)) {
+        throw file.corrupt(main.root(), "does not list all databases");
       }
       return trees;
     }
 
-    private void checkRecord(Tree tree, boolean ofFreePages) {
+    private void checkTreeDescriptor(Tree tree, boolean ofFreePages) {
       boolean rightFlags =
           ofFreePages ? (tree.flags() & ORDER_FLAGS) == INTEGER_KEYS : tree.flags() == 0;
       if (!rightFlags
           || tree.depth() > MAX_DEPTH
-          || (tree.depth() == 0) != (tree.root() == DataFile.NO_PAGE)
+          || (tree.depth() == 0) != (tree.root() == LmdbDataFile.NO_PAGE)
           || Long.compareUnsigned(tree.pages(), meta.lastPage()) > 0) {
-        throw file.damaged(tree.root(), "is the root of a tree with invalid metadata");
+        throw file.corrupt(tree.root(), "is the root of a tree with invalid metadata");
       }
     }
 
@@ -183,14 +186,14 @@ final class PageCheck implements FileCheck {
     private boolean walk(long number, int depth, byte[] low, byte @Nullable [] high)
         throws IOException {
       boolean leaf = depth == 1;
-      ByteBuffer page = file.page(meta, number, leaf ? PageFormat.LEAF : PageFormat.BRANCH);
+      ByteBuffer page = file.page(meta, number, leaf ? LmdbPageFormat.LEAF : LmdbPageFormat.BRANCH);
       pagesRead++;
       if (Arrays.compareUnsigned(low, from) >= 0) {
-        claim(number);
+        markReferenced(number);
       }
       byte[][] keys = orderedKeys(page, leaf, low, high);
       for (int row = 0; row < keys.length; row++) {
-        int node = PageFormat.node(page, row);
+        int node = LmdbPageFormat.node(page, row);
         byte[] end = row + 1 < keys.length ? keys[row + 1] : high;
         if (leaf) {
           checkValue(page, node);
@@ -198,7 +201,7 @@ final class PageCheck implements FileCheck {
           from = keys[row];
           return false;
         } else if (isBelow(from, end)
-            && !walk(PageFormat.child(page, node), depth - 1, keys[row], end)) {
+            && !walk(LmdbPageFormat.child(page, node), depth - 1, keys[row], end)) {
           return false;
         }
       }
@@ -211,12 +214,12 @@ final class PageCheck implements FileCheck {
      */
     private byte[][] orderedKeys(
         ByteBuffer page, boolean leaf, byte[] low, byte @Nullable [] high) {
-      byte[][] keys = new byte[PageFormat.rows(page)][];
+      byte[][] keys = new byte[LmdbPageFormat.rows(page)][];
       for (int row = 0; row < keys.length; row++) {
-        byte[] key = row == 0 && !leaf ? low : key(page, PageFormat.node(page, row));
+        byte[] key = row == 0 && !leaf ? low : key(page, LmdbPageFormat.node(page, row));
         boolean ascends = row == 0 ? !isBelow(key, low) : isBelow(keys[row - 1], key);
         if (!ascends || !isBelow(key, high)) {
-          throw file.damaged(page.getLong(0), "has a key that does not belong there");
+          throw file.corrupt(page.getLong(0), "has a key that does not belong there");
         }
         keys[row] = key;
       }
@@ -226,54 +229,56 @@ final class PageCheck implements FileCheck {
     /** Returns a key in a form that sorts correctly as unsigned bytes. */
     private byte[] key(ByteBuffer page, int node) {
       byte[] key = storedKey(page, node);
-      if (!inFreePages()) {
+      if (!inFreePageTree()) {
         return key;
       }
       if (key.length != Long.BYTES) {
-        throw file.damaged(page.getLong(0), "is not a free page list");
+        throw file.corrupt(page.getLong(0), "is not a free page list");
       }
       return ByteBuffer.wrap(key)
-          .putLong(page.getLong(node + PageFormat.NODE_HEADER_BYTES))
+          .putLong(page.getLong(node + LmdbPageFormat.NODE_HEADER_BYTES))
           .array();
     }
 
     private void checkValue(ByteBuffer leaf, int node) throws IOException {
       treeRows++;
-      int flags = leaf.getChar(node + PageFormat.NODE_FLAGS_AT);
-      if (flags == PageFormat.VALUE_ON_OWN_PAGES) {
-        checkOwnPages(
-            leaf.getLong(PageFormat.valueAt(leaf, node)), PageFormat.valueBytes(leaf, node));
+      int flags = leaf.getChar(node + LmdbPageFormat.NODE_FLAGS_AT);
+      if (flags == LmdbPageFormat.VALUE_ON_OVERFLOW_PAGES) {
+        checkOverflowPages(
+            leaf.getLong(LmdbPageFormat.valueAt(leaf, node)),
+            LmdbPageFormat.valueBytes(leaf, node));
       } else if (flags != 0) {
-        throw file.damaged(leaf.getLong(0), "has a row with invalid flags");
+        throw file.corrupt(leaf.getLong(0), "has a row with invalid flags");
       }
-      if (inFreePages()) {
-        file.readFreePages(meta, leaf, node, this::claim);
+      if (inFreePageTree()) {
+        file.readFreePages(meta, leaf, node, this::markReferenced);
       }
     }
 
-    private void checkOwnPages(long first, long valueBytes) throws IOException {
-      long count = file.page(meta, first, PageFormat.OVERFLOW).getInt(PageFormat.OWN_PAGES_AT);
+    private void checkOverflowPages(long first, long valueBytes) throws IOException {
+      long count =
+          file.page(meta, first, LmdbPageFormat.OVERFLOW).getInt(LmdbPageFormat.OVERFLOW_COUNT_AT);
       pagesRead++;
-      if (count * file.pageBytes() < PageFormat.HEADER_BYTES + valueBytes) {
-        throw file.damaged(first, "is too short for its value");
+      if (count * file.pageBytes() < LmdbPageFormat.HEADER_BYTES + valueBytes) {
+        throw file.corrupt(first, "is too short for its value");
       }
-      if (file.checked(meta, first + count - 1) >= file.pageCount()) {
-        throw file.cut();
+      if (file.checkPageNumber(meta, first + count - 1) >= file.pageCount()) {
+        throw file.truncated();
       }
-      LongStream.range(first, first + count).forEach(this::claim);
+      LongStream.range(first, first + count).forEach(this::markReferenced);
     }
 
-    private void claim(long number) {
+    private void markReferenced(long number) {
       if (seen != null) {
         if (seen.get((int) number)) {
-          throw file.damaged(number, "is referenced twice");
+          throw file.corrupt(number, "is referenced twice");
         }
         seen.set((int) number);
       }
     }
   }
 
-  private boolean inFreePages() {
+  private boolean inFreePageTree() {
     return treeIndex == 0;
   }
 
@@ -282,8 +287,8 @@ final class PageCheck implements FileCheck {
   }
 
   private static byte[] storedKey(ByteBuffer page, int node) {
-    byte[] key = new byte[page.getChar(node + PageFormat.NODE_KEY_BYTES_AT)];
-    page.get(node + PageFormat.NODE_HEADER_BYTES, key);
+    byte[] key = new byte[page.getChar(node + LmdbPageFormat.NODE_KEY_BYTES_AT)];
+    page.get(node + LmdbPageFormat.NODE_HEADER_BYTES, key);
     return key;
   }
 }

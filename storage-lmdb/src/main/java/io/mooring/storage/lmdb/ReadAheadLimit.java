@@ -64,7 +64,7 @@ final class ReadAheadLimit {
   }
 
   /** Called with the store's size after each commit. */
-  void committed(long usedBytes) {
+  void onCommit(long usedBytes) {
     if (usedBytes <= smallBytes) {
       return;
     }

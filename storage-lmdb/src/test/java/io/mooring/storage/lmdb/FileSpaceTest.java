@@ -127,7 +127,7 @@ class FileSpaceTest {
       }
       int pageBytes = (int) PageManager.getInstance().pageSize();
       long freeBytes = freeBytes(store.sizes());
-      assertThat(FreeList.bytesFor(1, directory.resolve("data.mdb"), pageBytes))
+      assertThat(FreeList.usableBytesFor(1, directory.resolve("data.mdb"), pageBytes))
           .as("all but the pages of LMDB's own trees")
           .isBetween(freeBytes - 32L * pageBytes, freeBytes);
     }
@@ -150,7 +150,7 @@ class FileSpaceTest {
           IntStream.range(random.nextInt(3), rows).forEach(i -> txn.delete(Space.LATEST, key(i)));
           txn.commit(0);
         }
-        assertThatCode(() -> FreeList.checkNotCut(data))
+        assertThatCode(() -> FreeList.checkNotTruncated(data))
             .as("round %s", round)
             .doesNotThrowAnyException();
         ByteBuffer metas = ByteBuffer.wrap(Files.readAllBytes(data)).order(ByteOrder.nativeOrder());
@@ -184,7 +184,7 @@ class FileSpaceTest {
     byte[] noise = new byte[2 * 4096];
     Arrays.fill(noise, (byte) 1);
     Path file = Files.write(directory.resolve("noise"), noise);
-    assertThatThrownBy(() -> FreeList.bytesFor(1, file, 4096))
+    assertThatThrownBy(() -> FreeList.usableBytesFor(1, file, 4096))
         .isInstanceOf(EngineException.class)
         .hasMessageContaining("is corrupted");
   }

@@ -46,7 +46,7 @@ class PageCheckTest {
         }
       }
     }
-    Path data = DataFile.in(directory);
+    Path data = LmdbDataFile.in(directory);
     byte[] sound = Files.readAllBytes(data);
     int refused = 0;
     try (RandomAccessFile file = new RandomAccessFile(data.toFile(), "rw")) {
@@ -69,15 +69,15 @@ class PageCheckTest {
   private static List<Integer> structure(Path data) throws IOException {
     List<Integer> positions = new ArrayList<>();
     ByteBuffer all = ByteBuffer.wrap(Files.readAllBytes(data)).order(ByteOrder.nativeOrder());
-    try (DataFile file = new DataFile(data)) {
+    try (LmdbDataFile file = new LmdbDataFile(data)) {
       int size = file.pageBytes();
       for (int page = 0; page < file.pageCount(); page++) {
         int start = page * size;
-        IntStream.range(start, start + (page < DataFile.META_PAGES ? 152 : 20))
+        IntStream.range(start, start + (page < LmdbDataFile.META_PAGES ? 152 : 20))
             .forEach(positions::add);
         if (page == file.newestMeta().main().root()
-            || all.getChar(start + PageFormat.FLAGS_AT) == PageFormat.BRANCH) {
-          IntStream.range(start + all.getChar(start + PageFormat.UPPER_AT), start + size)
+            || all.getChar(start + LmdbPageFormat.FLAGS_AT) == LmdbPageFormat.BRANCH) {
+          IntStream.range(start + all.getChar(start + LmdbPageFormat.UPPER_AT), start + size)
               .forEach(positions::add);
         }
       }

@@ -23,7 +23,7 @@ class ReadAheadLimitTest {
   @Test
   void theSystemStopsReadingAheadWhenTheStoreExceedsHalfOfTheMemory() throws IOException {
     assumeTrue(Files.exists(MAPS), "needs " + MAPS);
-    NativeLibrary.load();
+    LmdbNativeLibrary.load();
     try (LmdbStore store = LmdbStore.open(directory)) {
       store.limitReadAhead(new ReadAheadLimit(directory, 0, () -> 2 << 20));
       put(store, 1, 500_000);

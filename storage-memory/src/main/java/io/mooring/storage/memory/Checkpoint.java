@@ -15,7 +15,7 @@ import java.nio.file.Path;
 record Checkpoint(Path file, EngineState state, long heapBytes) implements TransferSource {
 
   /** The transfer format's overhead per version, in addition to the key and value. */
-  private static final int RECORD_BYTES = 45;
+  private static final int RECORD_OVERHEAD_BYTES = 45;
 
   /**
    * Verifies and measures a file in one pass, without retaining its data. Throws the same
@@ -24,7 +24,8 @@ record Checkpoint(Path file, EngineState state, long heapBytes) implements Trans
   static Checkpoint measure(Path file) throws IOException {
     try (TransferReader reader = TransferReader.verifying()) {
       EngineState state = CheckpointFiles.read(file, reader);
-      long logicalBytes = Math.max(0, Files.size(file) - reader.recordCount() * RECORD_BYTES);
+      long logicalBytes =
+          Math.max(0, Files.size(file) - reader.recordCount() * RECORD_OVERHEAD_BYTES);
       return new Checkpoint(
           file,
           state.withLogicalBytes(logicalBytes),

@@ -15,7 +15,7 @@ import java.util.Set;
  */
 class CheckpointDisk {
 
-  private static final Set<StandardOpenOption> FRESH =
+  private static final Set<StandardOpenOption> CREATE_OPTIONS =
       Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.READ);
 
   /** Returns a disk that skips all syncs, for users who have opted out of durability. */
@@ -31,7 +31,7 @@ class CheckpointDisk {
 
   /** Creates a file that only its owner can read. */
   FileChannel create(Path file) throws IOException {
-    return FileChannel.open(file, FRESH, FileModes.privateFile());
+    return FileChannel.open(file, CREATE_OPTIONS, FileModes.privateFile());
   }
 
   /** Writes the whole buffer, even if the OS performs partial writes. */

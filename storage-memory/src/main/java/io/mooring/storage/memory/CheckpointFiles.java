@@ -42,7 +42,7 @@ final class CheckpointFiles {
   private static final String SUFFIX = ".snapshot";
   private static final String TEMPORARY = ".tmp";
   private static final Pattern NAME = Pattern.compile("[0-9a-f]{16}\\.snapshot");
-  private static final int KEPT = 2;
+  private static final int RETAINED_FILES = 2;
   private static final int CHUNK_BYTES = 256 << 10;
 
   /**
@@ -164,7 +164,7 @@ final class CheckpointFiles {
       }
       return into.finish();
     } catch (EngineException e) {
-      throw naming(file, e);
+      throw withFileName(file, e);
     }
   }
 
@@ -190,13 +190,13 @@ final class CheckpointFiles {
           if (superseded.getAsBoolean()) {
             return false; // the newer file is read back after it is written
           }
-          throw naming(file, e);
+          throw withFileName(file, e);
         }
       }
     };
   }
 
-  private static EngineException naming(Path file, Exception cause) {
+  private static EngineException withFileName(Path file, Exception cause) {
     if (cause instanceof NoSuchFileException) {
       return new EngineException(Kind.CORRUPT, file + " is missing", cause);
     }
@@ -231,7 +231,7 @@ final class CheckpointFiles {
 
   private void prune() throws IOException {
     List<Path> files = list();
-    for (Path old : files.subList(Math.min(KEPT, files.size()), files.size())) {
+    for (Path old : files.subList(Math.min(RETAINED_FILES, files.size()), files.size())) {
       deleteInSteps(old);
     }
     list();
@@ -260,6 +260,6 @@ final class CheckpointFiles {
    * hard-linked copy of the directory.
    */
   private static boolean mayTruncate(Path file) throws IOException {
-    return Files.isWritable(file) && !Files.isSymbolicLink(file) && FileOps.hasOneName(file);
+    return Files.isWritable(file) && !Files.isSymbolicLink(file) && FileOps.hasSingleHardLink(file);
   }
 }

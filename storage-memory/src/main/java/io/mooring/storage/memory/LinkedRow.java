@@ -88,7 +88,7 @@ final class LinkedRow extends HeapRow {
    *
    * @return the previous row, or null
    */
-  @Nullable LinkedRow cut() {
+  @Nullable LinkedRow unlink() {
     LinkedRow cutOff = previous;
     previous = null;
     jump = null;

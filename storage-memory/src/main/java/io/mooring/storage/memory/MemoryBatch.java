@@ -54,7 +54,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     dead = base.dead().edit();
     tables = new TreeEditor[base.tables().size()];
     newest =
-        loading() ? newestLoaded(base.history()) : new Revision(base.state().revision(), MAX_SUB);
+        isLoading() ? newestLoaded(base.history()) : new Revision(base.state().revision(), MAX_SUB);
     logicalBytes = base.state().logicalBytes();
     rows = base.heap().rows();
     tableRows = base.heap().tableRows();
@@ -66,7 +66,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
   @Override
   public void put(
       Revision at, byte[] key, long createRevision, long version, long leaseId, byte[] payload) {
-    advance(at);
+    advanceRevision(at);
     require(key.length > 0 && version > 0, "a put needs a key and a version");
     if (engine.isOpening()) {
       append(LinkedRow.put(at, key, createRevision, version, leaseId, payload));
@@ -87,7 +87,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
 
   @Override
   public void delete(Revision at, byte[] key) {
-    advance(at);
+    advanceRevision(at);
     if (engine.isOpening()) {
       append(LinkedRow.tombstone(at, key));
       return;
@@ -97,7 +97,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     if (known != null) {
       row.link(known);
     } else {
-      require(loading() && dead.get(key) == null, "delete of a key that does not exist");
+      require(isLoading() && dead.get(key) == null, "delete of a key that does not exist");
     }
     dead.put(row.key, row);
     append(row);
@@ -109,7 +109,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     checkOpen();
     byte[] before = lastSeeded;
     require(
-        loading() && newest.equals(BEFORE_ALL) && key.length > 0,
+        isLoading() && newest.equals(BEFORE_ALL) && key.length > 0,
         "seeds must come before the first change, into an empty store");
     require(
         before == null || Arrays.compareUnsigned(before, key) < 0,
@@ -117,7 +117,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     lastSeeded = key;
     LinkedRow row = LinkedRow.put(at, key, createRevision, version, leaseId, payload);
     require(live.put(key, row) == null, "a key was seeded twice");
-    count(row);
+    accountFor(row);
   }
 
   /**
@@ -125,7 +125,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
    * store yet. A load may span several batches, and may contain a tombstone for a key whose last
    * version was compacted.
    */
-  private boolean loading() {
+  private boolean isLoading() {
     return base.state().appliedIndex() == 0;
   }
 
@@ -138,7 +138,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     return new Revision(last.main, last.sub);
   }
 
-  private void advance(Revision at) {
+  private void advanceRevision(Revision at) {
     checkOpen();
     require(at.compareTo(newest) > 0, "revisions must rise");
     newest = at;
@@ -146,10 +146,10 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
 
   private void append(LinkedRow row) {
     history.add(row);
-    count(row);
+    accountFor(row);
   }
 
-  private void count(LinkedRow row) {
+  private void accountFor(LinkedRow row) {
     rows++;
     logicalBytes += row.logicalBytes();
     writtenBytes += row.logicalBytes();
@@ -157,7 +157,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
       tombstones++;
       tombstoneKeyBytes += row.key.length;
     }
-    if (loading() || !row.tombstone()) {
+    if (isLoading() || !row.tombstone()) {
       checkHeap();
     }
   }
@@ -171,8 +171,8 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     Root.HeapUse heap = heapUse();
     long bytes = heap.bytes(logicalBytes);
     if (heap.bytesWithoutTombstones(logicalBytes) > HeapLimit.PROCESS.maxBytes()
-        || (loading() && bytes > HeapLimit.PROCESS.maxLoadedBytes())) {
-      throw HeapLimit.PROCESS.exceededBy(bytes);
+        || (isLoading() && bytes > HeapLimit.PROCESS.maxLoadedBytes())) {
+      throw HeapLimit.PROCESS.exceededError(bytes);
     }
   }
 
@@ -192,7 +192,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
       tableBytes -= before.length;
     }
     writtenBytes += key.length + (long) value.length;
-    if (loading()) {
+    if (isLoading()) {
       checkHeap();
     }
   }
@@ -270,7 +270,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     if (!ended) {
       ended = true;
       history.discard();
-      engine.discarded();
+      engine.onDiscarded();
     }
   }
 

@@ -33,13 +33,13 @@ final class MemoryEngine implements MvccEngine {
   static final String NAME = "memory";
 
   /** A store of up to this size is checkpointed on close, which takes about 200 ms. */
-  private static final long CLOSE_WRITES_BYTES = 64L << 20;
+  private static final long MAX_CHECKPOINT_ON_CLOSE_BYTES = 64L << 20;
 
   /**
    * Once the store exceeds the heap size divided by this number, each batch first reclaims some of
    * what compaction has freed.
    */
-  private static final int PRESSURE_HEAP_PART = 5;
+  private static final int PRESSURE_HEAP_DIVISOR = 5;
 
   private static final Logger LOG = LoggerFactory.getLogger(MemoryEngine.class);
 
@@ -91,24 +91,24 @@ final class MemoryEngine implements MvccEngine {
         empty.writer.start(new CheckpointWriter.Durable(0, 0));
         return empty;
       }
-      StringBuilder damage = new StringBuilder();
+      StringBuilder corruption = new StringBuilder();
       for (Path file : found) {
         try {
           return load(config, files, file);
         } catch (EngineException e) {
           if (e.kind() == Kind.FULL) { // the failed load knows only how far it got
-            throw HeapLimit.PROCESS.exceededBy(
+            throw HeapLimit.PROCESS.exceededError(
                 Math.max(HeapLimit.PROCESS.maxBytes(), Checkpoint.measure(file).heapBytes()));
           }
           if (e.kind() != Kind.CORRUPT) {
             throw e;
           }
           LOG.error("snapshot file is corrupted; trying an older one: {}", e.getMessage());
-          damage.append("; ").append(e.getMessage());
+          corruption.append("; ").append(e.getMessage());
         }
       }
       throw new EngineException(
-          Kind.CORRUPT, "no usable snapshot file in " + config.directory() + damage, null);
+          Kind.CORRUPT, "no usable snapshot file in " + config.directory() + corruption, null);
     } catch (IOException e) {
       throw unreadable(config, e);
     }
@@ -163,7 +163,7 @@ final class MemoryEngine implements MvccEngine {
     if (batchOpen) {
       throw new IllegalStateException("a batch is open already");
     }
-    if (!opening && heapUsed(root) > config.heapBytes() / PRESSURE_HEAP_PART) {
+    if (!opening && heapUsed(root) > config.heapBytes() / PRESSURE_HEAP_DIVISOR) {
       // During log replay, batches are applied faster than the maintain() calls between them can
       // keep up.
       maintain();
@@ -189,7 +189,7 @@ final class MemoryEngine implements MvccEngine {
     if (next.epoch() != before) {
       reclaimer.epochEnded(before);
     }
-    limitLog(next);
+    limitReplay(next);
   }
 
   /**
@@ -198,7 +198,7 @@ final class MemoryEngine implements MvccEngine {
    * for every few megabytes of changes. At twice that size, the commit waits for the checkpoint
    * writer.
    */
-  private void limitLog(Root next) {
+  private void limitReplay(Root next) {
     if (next.state().appliedIndex() == 0) {
       return; // a transfer is being loaded, so there is no log to replay yet
     }
@@ -212,7 +212,7 @@ final class MemoryEngine implements MvccEngine {
     }
   }
 
-  void discarded() {
+  void onDiscarded() {
     batchOpen = false;
   }
 
@@ -263,10 +263,10 @@ final class MemoryEngine implements MvccEngine {
     if (newest == null && seen.dead().get(key) == null) {
       return Peek.ABSENT;
     }
-    return peekBehindNewest(key, atRevision);
+    return peekOlderVersion(key, atRevision);
   }
 
-  private Peek peekBehindNewest(byte[] key, long atRevision) {
+  private Peek peekOlderVersion(byte[] key, long atRevision) {
     try (Snapshot snapshot = snapshot()) {
       if (atRevision < snapshot.state().compactRevision()) {
         return Peek.UNKNOWN;
@@ -288,7 +288,7 @@ final class MemoryEngine implements MvccEngine {
       throw new IllegalStateException("maintain while a batch is open");
     }
     long before = reclaimer.reclaimedRevision();
-    Root next = reclaimer.slice(root);
+    Root next = reclaimer.runSlice(root);
     if (next == null) {
       return false;
     }
@@ -297,7 +297,7 @@ final class MemoryEngine implements MvccEngine {
     if (after != before) {
       listener.reclaimed(after);
     }
-    return reclaimer.waiting(next);
+    return reclaimer.hasWork(next);
   }
 
   @Override
@@ -308,11 +308,11 @@ final class MemoryEngine implements MvccEngine {
   @Override
   public long sync() {
     checkWritable();
-    writeOut();
+    checkpoint();
     return durableIndex();
   }
 
-  private void writeOut() {
+  private void checkpoint() {
     long applied = root.state().appliedIndex();
     writer.request(applied);
     writer.await(applied);
@@ -396,8 +396,9 @@ final class MemoryEngine implements MvccEngine {
       return;
     }
     try {
-      if (writer.failure() == null && root.state().logicalBytes() <= CLOSE_WRITES_BYTES) {
-        writeOut();
+      if (writer.failure() == null
+          && root.state().logicalBytes() <= MAX_CHECKPOINT_ON_CLOSE_BYTES) {
+        checkpoint();
       }
     } catch (EngineException e) {
       LOG.error(

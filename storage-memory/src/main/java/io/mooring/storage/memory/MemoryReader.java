@@ -56,7 +56,7 @@ abstract class MemoryReader implements VersionReader {
     TreeCursor<LinkedRow> liveRows = live().cursor(from, to);
     return atRevision >= newestMain()
         ? new RowCursor.Newest(this, liveRows)
-        : new RowCursor.Past(this, liveRows, dead().cursor(from, to), atRevision);
+        : new RowCursor.Historical(this, liveRows, dead().cursor(from, to), atRevision);
   }
 
   @Override

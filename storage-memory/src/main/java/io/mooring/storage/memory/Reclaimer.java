@@ -75,9 +75,9 @@ final class Reclaimer {
    * @return the root to publish next, or null when there was nothing to do
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // only one thread writes
-  @Nullable Root slice(Root root) {
+  @Nullable Root runSlice(Root root) {
     if (passRevision == NO_PASS) {
-      long floor = floor(root);
+      long floor = lowestNeededRevision(root);
       if (floor <= reclaimedRevision) {
         return null;
       }
@@ -98,7 +98,7 @@ final class Reclaimer {
         done = true;
         break;
       }
-      LinkedRow before = row.cut();
+      LinkedRow before = row.unlink();
       // A tombstone is counted when the pass reaches the tombstone itself.
       if (before != null && !before.tombstone()) {
         freedBytes += before.logicalBytes();
@@ -123,7 +123,7 @@ final class Reclaimer {
       passRevision = NO_PASS;
     }
     return new Root(
-        less(root.state(), freedBytes),
+        minusLogicalBytes(root.state(), freedBytes),
         root.live(),
         dead.freeze(),
         kept,
@@ -134,12 +134,12 @@ final class Reclaimer {
   }
 
   /** Whether there is anything left to reclaim. */
-  boolean waiting(Root root) {
-    return passRevision != NO_PASS || floor(root) > reclaimedRevision;
+  boolean hasWork(Root root) {
+    return passRevision != NO_PASS || lowestNeededRevision(root) > reclaimedRevision;
   }
 
   /** Returns the lowest revision that any reader, snapshot or pin may still need. */
-  private long floor(Root root) {
+  private long lowestNeededRevision(Root root) {
     while (!oldEpochs.isEmpty() && !oldEpochs.peek().hasReaders()) {
       oldEpochs.remove();
     }
@@ -148,7 +148,7 @@ final class Reclaimer {
     return Math.min(readable, pins.lowest());
   }
 
-  private static EngineState less(EngineState state, long freedBytes) {
+  private static EngineState minusLogicalBytes(EngineState state, long freedBytes) {
     return new EngineState(
         state.appliedIndex(),
         state.appliedTerm(),

@@ -116,14 +116,14 @@ abstract class RowCursor implements ChangeCursor {
    * Iterates over the versions at an older revision, by merging the existing and deleted keys and
    * following each key back to that revision.
    */
-  static final class Past extends RowCursor {
+  static final class Historical extends RowCursor {
     private final TreeCursor<LinkedRow> live;
     private final TreeCursor<LinkedRow> dead;
     private final long atRevision;
     private boolean hasLive;
     private boolean hasDead;
 
-    Past(
+    Historical(
         MemoryReader reader,
         TreeCursor<LinkedRow> live,
         TreeCursor<LinkedRow> dead,

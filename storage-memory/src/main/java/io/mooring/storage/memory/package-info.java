@@ -13,7 +13,7 @@
  * <p>The process needs more memory than its live heap. The parallel collector's young generation
  * grows when collections are slow, which they are here because each one copies the new rows. The
  * old generation retains compacted versions and replaced tree nodes until a full collection. If
- * {@code -Xmx} is not set, {@code HeapGrowth} limits both.
+ * {@code -Xmx} is not set, {@code HeapGrowthLimiter} limits both.
  *
  * <p>This package is internal and is not a supported API.
  */

@@ -46,11 +46,11 @@ final class FileCompactor implements AutoCloseable {
   private static final long QUIET_BYTES = 256 << 10;
 
   /** The pause after a compaction, as a multiple of the compaction's duration. */
-  private static final int REST_FACTOR = 9;
+  private static final int PAUSE_FACTOR = 9;
 
   private static final long MIN_RECLAIMED_BYTES = 1 << 20;
-  private static final int FILES_PART = 8;
-  private static final int FREE_SPACE_PART = 2;
+  private static final int FILES_DIVISOR = 8;
+  private static final int FREE_SPACE_DIVISOR = 2;
 
   /** A range scan skips fewer tombstones than this in a fraction of a millisecond. */
   static final int MIN_TOMBSTONES = 1_000;
@@ -115,7 +115,7 @@ final class FileCompactor implements AutoCloseable {
   private long polledReclaimedBytes;
   private long polledSequence;
   private int quietPolls;
-  private long restPolls;
+  private long pausePolls;
 
   FileCompactor(RocksStore store) {
     this.store = store;
@@ -123,7 +123,7 @@ final class FileCompactor implements AutoCloseable {
   }
 
   /** Called by the writer thread after each write. */
-  synchronized void committed(long bytes, Map<Space, Tombstones> deleted) {
+  synchronized void onCommit(long bytes, Map<Space, Tombstones> deleted) {
     writtenBytes += bytes;
     deleted.forEach((space, more) -> tombstones.merge(space, more, Tombstones::plus));
   }
@@ -131,19 +131,19 @@ final class FileCompactor implements AutoCloseable {
   /** Runs any compaction that is due, blocking until it completes. Called about once per second. */
   void poll(Usage usage, LongSupplier clock) throws RocksDBException {
     long reclaimedBytes = usage.reclaimedBytes.getAsLong();
-    restPolls = Math.max(0, restPolls - 1);
-    if (!isQuiet(reclaimedBytes) || restPolls > 0) {
+    pausePolls = Math.max(0, pausePolls - 1);
+    if (!isQuiet(reclaimedBytes) || pausePolls > 0) {
       return;
     }
     long startNs = clock.getAsLong();
-    if (isWorthAllFiles(reclaimedBytes - compactedAtBytes(), usage) && hasSpace(usage)) {
+    if (isFullCompactionWorthwhile(reclaimedBytes - compactedAtBytes(), usage) && hasSpace(usage)) {
       compactAll(reclaimedBytes);
     } else {
       for (Space space : Space.values()) {
         compactTombstones(space, usage);
       }
     }
-    restPolls = TimeUnit.NANOSECONDS.toSeconds(REST_FACTOR * (clock.getAsLong() - startNs));
+    pausePolls = TimeUnit.NANOSECONDS.toSeconds(PAUSE_FACTOR * (clock.getAsLong() - startNs));
   }
 
   /**
@@ -194,10 +194,10 @@ final class FileCompactor implements AutoCloseable {
     return compactedAtBytes;
   }
 
-  private boolean isWorthAllFiles(long reclaimedBytes, Usage usage) {
+  private boolean isFullCompactionWorthwhile(long reclaimedBytes, Usage usage) {
     return reclaimedBytes >= MIN_RECLAIMED_BYTES
-        && (reclaimedBytes >= store.sizes().inUseBytes() / FILES_PART
-            || reclaimedBytes >= usage.freeBytes.getAsLong() / FREE_SPACE_PART);
+        && (reclaimedBytes >= store.sizes().inUseBytes() / FILES_DIVISOR
+            || reclaimedBytes >= usage.freeBytes.getAsLong() / FREE_SPACE_DIVISOR);
   }
 
   /**

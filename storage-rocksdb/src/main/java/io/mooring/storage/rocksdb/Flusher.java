@@ -23,7 +23,7 @@ import org.rocksdb.WriteBatch;
  */
 final class Flusher {
 
-  private static final long REPEAT_FLUSH_NS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long RETRY_FLUSH_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final RocksDB db;
   private final List<ColumnFamilyHandle> families;
@@ -37,7 +37,7 @@ final class Flusher {
   private final StoreThread thread;
 
   private final AtomicReference<@Nullable EngineException> failure = new AtomicReference<>();
-  private final AtomicBoolean wanted = new AtomicBoolean();
+  private final AtomicBoolean flushRequested = new AtomicBoolean();
   private final AtomicLong unflushedBytes = new AtomicLong();
   private volatile Commit newest = new Commit(0, 0);
   private volatile Sizes sizes = new Sizes(0, 0, 0, 0);
@@ -72,7 +72,7 @@ final class Flusher {
 
   void start(Listener listener) {
     this.listener = listener;
-    thread.eachSecond(guarded(this::poll));
+    thread.scheduleEverySecond(reportingFailures(this::poll));
   }
 
   /** Returns the failure that stopped all writes, or null. */
@@ -81,7 +81,7 @@ final class Flusher {
   }
 
   /** Called by the writer thread after each write. */
-  void committed(long sequence, long bytes) {
+  void onCommit(long sequence, long bytes) {
     newest = new Commit(newest.number + 1, sequence);
     if (unflushedBytes.addAndGet(bytes) >= flushBytes) {
       startFlush();
@@ -90,14 +90,14 @@ final class Flusher {
 
   /** Requests a flush, unless one is already queued and has not started. */
   void startFlush() {
-    if (wanted.compareAndSet(false, true)) {
-      thread.execute(guarded(this::flush));
+    if (flushRequested.compareAndSet(false, true)) {
+      thread.execute(reportingFailures(this::flush));
     }
   }
 
   /** Flushes and waits for the flush to complete. Throws the store's failure, if any. */
   void sync() {
-    thread.await(guarded(this::flush));
+    thread.runAndWait(reportingFailures(this::flush));
     @Nullable EngineException cause = failure.get();
     if (cause != null) {
       throw cause;
@@ -108,7 +108,7 @@ final class Flusher {
    * Wraps a task so that anything it throws is reported. Otherwise the executor would keep the
    * exception in a future that nothing reads, and would never run a periodic task again.
    */
-  private Runnable guarded(Runnable task) {
+  private Runnable reportingFailures(Runnable task) {
     return () -> {
       try {
         task.run();
@@ -119,7 +119,7 @@ final class Flusher {
   }
 
   private void flush() {
-    wanted.set(false);
+    flushRequested.set(false);
     Commit target = newest;
     if (failure.get() != null || target.number == durable.number) {
       return;
@@ -150,7 +150,7 @@ final class Flusher {
     long lastWrite = db.getLatestSequenceNumber();
     db.flush(options, families);
     while (!isFlushed(db, lastWrite)) {
-      LockSupport.parkNanos(REPEAT_FLUSH_NS);
+      LockSupport.parkNanos(RETRY_FLUSH_NS);
       db.flush(options, families); // unlike just waiting, this throws if the store has failed
     }
   }
@@ -223,7 +223,7 @@ final class Flusher {
 
   /** Measures the store immediately and waits for the result. */
   void refreshSizes() {
-    thread.await(guarded(this::measure));
+    thread.runAndWait(reportingFailures(this::measure));
   }
 
   Sizes sizes() {

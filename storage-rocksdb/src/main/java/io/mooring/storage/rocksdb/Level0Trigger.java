@@ -12,19 +12,19 @@ import org.rocksdb.RocksDBException;
  * whichever workload dominates, and is left unchanged while the store is quiet.
  */
 final class Level0Trigger {
-  static final int FILES_FOR_LISTS = 2;
+  static final int FILES_FOR_SCANS = 2;
 
   /** The weight of one range scan, in written bytes. */
-  private static final long LIST_BYTES = 4 << 10;
+  private static final long SCAN_WEIGHT_BYTES = 4 << 10;
 
   /**
    * The margin by which scans or writes must dominate in one poll to change the trigger, equivalent
    * to 1,000 scans.
    */
-  private static final long LEAD_BYTES = 1_000 * LIST_BYTES;
+  private static final long MIN_MARGIN_BYTES = 1_000 * SCAN_WEIGHT_BYTES;
 
   private final RocksStore store;
-  private final LongAdder leadOfLists = new LongAdder();
+  private final LongAdder scanMarginBytes = new LongAdder();
   private int files = RocksSettings.LEVEL0_COMPACTION_FILES;
 
   Level0Trigger(RocksStore store) {
@@ -32,20 +32,20 @@ final class Level0Trigger {
   }
 
   /** Records a range scan. May be called on any thread. */
-  void listed() {
-    leadOfLists.add(LIST_BYTES);
+  void recordScan() {
+    scanMarginBytes.add(SCAN_WEIGHT_BYTES);
   }
 
   /** Records a write. May be called on any thread. */
-  void written(long bytes) {
-    leadOfLists.add(-bytes);
+  void recordWrite(long bytes) {
+    scanMarginBytes.add(-bytes);
   }
 
   /** Updates the trigger. Called about once per second by a single thread. Blocks. */
   void poll() {
-    long lead = leadOfLists.sumThenReset();
-    int wanted = lead > 0 ? FILES_FOR_LISTS : RocksSettings.LEVEL0_COMPACTION_FILES;
-    if (Math.abs(lead) < LEAD_BYTES || wanted == files) {
+    long lead = scanMarginBytes.sumThenReset();
+    int wanted = lead > 0 ? FILES_FOR_SCANS : RocksSettings.LEVEL0_COMPACTION_FILES;
+    if (Math.abs(lead) < MIN_MARGIN_BYTES || wanted == files) {
       return;
     }
     files = wanted;

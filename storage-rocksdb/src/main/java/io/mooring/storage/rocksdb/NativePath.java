@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 record NativePath(String name, @Nullable FileChannel descriptor) implements AutoCloseable {
 
-  private static final String UNSPELLABLE =
+  private static final String UNENCODABLE =
       "RocksDB cannot encode this path; use an ASCII-only path";
 
   /** Returns the native path for a directory, which no other thread may open during this call. */
@@ -41,7 +41,7 @@ record NativePath(String name, @Nullable FileChannel descriptor) implements Auto
       Set<Path> added = descriptorsOf(real);
       added.removeAll(before);
       if (added.size() != 1) {
-        throw new IOException(UNSPELLABLE);
+        throw new IOException(UNENCODABLE);
       }
       return new NativePath(added.iterator().next().toString(), descriptor);
     } catch (IOException e) {
@@ -59,7 +59,7 @@ record NativePath(String name, @Nullable FileChannel descriptor) implements Auto
         return new NativePath(name, null);
       }
     }
-    throw new IOException(UNSPELLABLE);
+    throw new IOException(UNENCODABLE);
   }
 
   private static boolean survivesJni(String path) {
@@ -71,13 +71,13 @@ record NativePath(String name, @Nullable FileChannel descriptor) implements Auto
     Set<Path> found = new HashSet<>();
 
     try (DirectoryStream<Path> links =
-        Files.newDirectoryStream(ProcFs.path("self/fd"), link -> leadsTo(link, directory))) {
+        Files.newDirectoryStream(ProcFs.path("self/fd"), link -> linksTo(link, directory))) {
       links.forEach(found::add);
     }
     return found;
   }
 
-  private static boolean leadsTo(Path link, Path directory) {
+  private static boolean linksTo(Path link, Path directory) {
     try {
       return Files.readSymbolicLink(link).equals(directory);
     } catch (IOException closedMeanwhile) {

@@ -23,9 +23,9 @@ final class Preloader {
    * The pause after a pass, as a multiple of its duration. If other processes are using the memory,
    * this limits the wasted work to 10% of the time.
    */
-  private static final int REST_FACTOR = 9;
+  private static final int PAUSE_FACTOR = 9;
 
-  static final long MIN_REST_NS = 5_000_000_000L;
+  static final long MIN_PAUSE_NS = 5_000_000_000L;
 
   private static final int BUFFER_BYTES = 64 << 10;
 
@@ -35,7 +35,7 @@ final class Preloader {
   private volatile boolean closed;
 
   // Guarded by this.
-  private long restUntilNs;
+  private long pausedUntilNs;
   private long loadedBytes;
   private @Nullable Thread loading;
 
@@ -46,7 +46,7 @@ final class Preloader {
     this.directory = directory;
     this.limitBytes = limitBytes;
     this.clock = clock;
-    restUntilNs = clock.getAsLong();
+    pausedUntilNs = clock.getAsLong();
   }
 
   /**
@@ -63,7 +63,7 @@ final class Preloader {
    * be called on any thread.
    */
   synchronized void start() {
-    if (!closed && loading == null && clock.getAsLong() - restUntilNs >= 0) {
+    if (!closed && loading == null && clock.getAsLong() - pausedUntilNs >= 0) {
       loading = Threads.daemon("rocksdb-preload", this::loadAll);
       loading.start();
     }
@@ -80,7 +80,7 @@ final class Preloader {
     long endNs = clock.getAsLong();
     synchronized (this) {
       loadedBytes += bytes;
-      restUntilNs = endNs + Math.max(MIN_REST_NS, REST_FACTOR * (endNs - startNs));
+      pausedUntilNs = endNs + Math.max(MIN_PAUSE_NS, PAUSE_FACTOR * (endNs - startNs));
       loading = null;
     }
   }

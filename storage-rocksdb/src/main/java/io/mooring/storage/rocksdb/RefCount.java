@@ -9,10 +9,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class RefCount {
 
   private final AtomicInteger count = new AtomicInteger(1);
-  private final Runnable release;
+  private final Runnable onLastRelease;
 
-  RefCount(Runnable release) {
-    this.release = release;
+  RefCount(Runnable onLastRelease) {
+    this.onLastRelease = onLastRelease;
   }
 
   /**
@@ -20,7 +20,7 @@ final class RefCount {
    *
    * @return false if the resource has already been released
    */
-  boolean tryEnter() {
+  boolean tryRetain() {
     int now = count.get();
     while (now > 0) {
       if (count.compareAndSet(now, now + 1)) {
@@ -31,14 +31,14 @@ final class RefCount {
     return false;
   }
 
-  /** Removes a user: called once by the owner, and once for each successful {@link #tryEnter}. */
-  void leave() {
+  /** Removes a user: called once by the owner, and once for each successful {@link #tryRetain}. */
+  void releaseReference() {
     int left = count.decrementAndGet();
     if (left < 0) {
       throw new IllegalStateException("more users left a resource than entered it");
     }
     if (left == 0) {
-      release.run();
+      onLastRelease.run();
     }
   }
 }

@@ -23,7 +23,7 @@ final class RocksCursor implements StoreCursor {
   private final @Nullable ReadOptions bounded;
   private final RocksIterator iterator;
   private final ScratchPool.Pair scratch;
-  private boolean placed;
+  private boolean positioned;
   private boolean valid;
   private boolean closed;
   private int keyBytes = MISSING;
@@ -53,31 +53,31 @@ final class RocksCursor implements StoreCursor {
   @Override
   public boolean seek(byte[] from) {
     checkOpen();
-    placed = true;
+    positioned = true;
     iterator.seek(from);
-    return arrived();
+    return checkValid();
   }
 
   @Override
   public boolean next() {
     checkOpen();
-    if (!placed) {
-      placed = true;
+    if (!positioned) {
+      positioned = true;
       iterator.seekToFirst();
-      return arrived();
+      return checkValid();
     }
     if (!valid) {
       return false;
     }
     iterator.next();
-    return arrived();
+    return checkValid();
   }
 
   /**
    * Updates the cursor's state after the iterator has moved. An iterator that hits a corrupt block
    * simply appears to be at its end, so its status must be checked.
    */
-  private boolean arrived() {
+  private boolean checkValid() {
     keyBytes = MISSING;
     valueBytes = MISSING;
     valid = iterator.isValid();
@@ -93,7 +93,7 @@ final class RocksCursor implements StoreCursor {
 
   @Override
   public ByteBuffer key() {
-    checkPlaced();
+    checkPositioned();
     if (keyBytes == MISSING) {
       keyBytes = iterator.key(scratch.key().clear());
       if (!scratch.key().fits(keyBytes)) {
@@ -105,7 +105,7 @@ final class RocksCursor implements StoreCursor {
 
   @Override
   public ByteBuffer value() {
-    checkPlaced();
+    checkPositioned();
     if (valueBytes == MISSING) {
       valueBytes = iterator.value(scratch.value().clear());
       if (!scratch.value().fits(valueBytes)) {
@@ -115,7 +115,7 @@ final class RocksCursor implements StoreCursor {
     return scratch.value().readOnly(valueBytes);
   }
 
-  private void checkPlaced() {
+  private void checkPositioned() {
     checkOpen();
     if (!valid) {
       throw new IllegalStateException("cursor is not at a row");

@@ -18,20 +18,20 @@ public final class RocksEngineProvider implements EngineProvider {
   private static final int FORMAT_VERSION = 1;
 
   /** The heap caches get 1/4 of the configured cache size, and RocksDB gets 3/8. */
-  private static final int HEAP_SHARE = 4;
+  private static final int HEAP_CACHE_DIVISOR = 4;
 
   /**
    * Caps the heap caches' share at the heap size divided by this number, because a member with a
    * small heap reserves no more than that.
    */
-  private static final int CACHE_HEAP_PART = 16;
+  private static final int CACHE_HEAP_DIVISOR = 16;
 
   /**
    * Caps the overlay at the heap size divided by this number. Changes wait in the overlay and are
    * merged in key order. A hot key is then written once for many changes, and each flushed file
    * covers only part of the key space, which keeps compactions small.
    */
-  private static final int OVERLAY_HEAP_PART = 8;
+  private static final int OVERLAY_HEAP_DIVISOR = 8;
 
   /**
    * A larger overlay would use more memory without saving time, because the memtable also sorts
@@ -43,7 +43,7 @@ public final class RocksEngineProvider implements EngineProvider {
    * A flush starts once half of the backlog limit has been written, so that commits do not have to
    * wait for it.
    */
-  private static final int FLUSH_SHARE = 2;
+  private static final int FLUSH_DIVISOR = 2;
 
   @Override
   public String name() {
@@ -73,7 +73,7 @@ public final class RocksEngineProvider implements EngineProvider {
 
   @Override
   public MvccEngine open(EngineConfig config) {
-    long flushBytes = config.maxBacklogBytes() / FLUSH_SHARE;
+    long flushBytes = config.maxBacklogBytes() / FLUSH_DIVISOR;
     RocksStore store = RocksStore.open(config.directory(), tuning(config), flushBytes);
     OrderedEngine engine =
         OrderedEngine.open(NAME, config, profile(config), ValueLayout.of(config), store);
@@ -89,16 +89,16 @@ public final class RocksEngineProvider implements EngineProvider {
   }
 
   private static OrderedProfile profile(EngineConfig config) {
-    long heapBytes = config.cacheBytes() / HEAP_SHARE;
+    long heapBytes = config.cacheBytes() / HEAP_CACHE_DIVISOR;
     return OrderedProfile.lazy(
         config
             .option(OrderedProfile.CACHE_BYTES)
-            .orElse(Math.min(heapBytes, config.heapBytes() / CACHE_HEAP_PART)),
-        Math.min(OVERLAY_BYTES, config.heapBytes() / OVERLAY_HEAP_PART));
+            .orElse(Math.min(heapBytes, config.heapBytes() / CACHE_HEAP_DIVISOR)),
+        Math.min(OVERLAY_BYTES, config.heapBytes() / OVERLAY_HEAP_DIVISOR));
   }
 
   private static RocksTuning tuning(EngineConfig config) {
-    long otherBytes = config.cacheBytes() - config.cacheBytes() / HEAP_SHARE;
+    long otherBytes = config.cacheBytes() - config.cacheBytes() / HEAP_CACHE_DIVISOR;
     return RocksTuning.of(Math.max(RocksTuning.MIN_CACHE_BYTES, otherBytes / 2)).with(config);
   }
 

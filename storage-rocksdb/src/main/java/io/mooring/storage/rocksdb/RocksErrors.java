@@ -15,7 +15,7 @@ final class RocksErrors {
    * Corruption that RocksDB reports under other status codes: a manifest with missing records, and
    * a truncated table file.
    */
-  private static final Pattern OTHER_DAMAGE =
+  private static final Pattern OTHER_CORRUPTION =
       Pattern.compile("Column family not found|While mmap read offset [0-9]+ larger than file");
 
   private static final Pattern TABLE_FILE = Pattern.compile("[0-9]{6}\\.sst");
@@ -105,7 +105,7 @@ final class RocksErrors {
     if (status == null) {
       return Kind.IO;
     }
-    if (OTHER_DAMAGE.matcher(String.valueOf(status.getState())).lookingAt()) {
+    if (OTHER_CORRUPTION.matcher(String.valueOf(status.getState())).lookingAt()) {
       return Kind.CORRUPT;
     }
     return switch (status.getCode()) {

@@ -103,7 +103,7 @@ final class RocksSettings implements AutoCloseable {
    * A store may use the process's open file limit divided by this number. A member has two stores
    * open while it loads a Raft snapshot.
    */
-  private static final int OPEN_FILES_PART = 8;
+  private static final int OPEN_FILES_DIVISOR = 8;
 
   /**
    * RocksDB rounds up each table cache shard's share of the open files, so shards must not be tiny.
@@ -127,24 +127,24 @@ final class RocksSettings implements AutoCloseable {
   RocksSettings(RocksTuning tuning, boolean create) {
     long cacheBytes = tuning.cacheBytes();
     cache = own(new LRUCache(cacheBytes, CACHE_SHARD_BITS));
-    dbOptions = own(replacingManifests());
-    safety(dbOptions, create);
+    dbOptions = own(manifestRolloverOptions());
+    configureSafety(dbOptions, create);
     dbOptions.setAllowMmapReads(tuning.mmapReads());
-    pace(
+    configureResources(
         dbOptions,
         tuning.backgroundJobs(),
         own(new WriteBufferManager(cacheBytes / 2, cache, false)));
-    // The Raft log contains every commit that has not been flushed; see EarlierLogs.
+    // The Raft log contains every commit that has not been flushed; see LegacyWalFiles.
     writeOptions = own(new WriteOptions().setDisableWAL(true));
     // Wait for the files to be written, but not for room in level 0, because the engine's backlog
     // already throttles the writer.
     flushOptions = own(new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true));
     families.add(
         new ColumnFamilyDescriptor(
-            RocksDB.DEFAULT_COLUMN_FAMILY, family(Space.META, tuning.compression())));
+            RocksDB.DEFAULT_COLUMN_FAMILY, familyOptions(Space.META, tuning.compression())));
     for (Space space : Space.values()) {
       byte[] name = space.storedName().getBytes(StandardCharsets.US_ASCII);
-      families.add(new ColumnFamilyDescriptor(name, family(space, tuning.compression())));
+      families.add(new ColumnFamilyDescriptor(name, familyOptions(space, tuning.compression())));
     }
   }
 
@@ -152,7 +152,7 @@ final class RocksSettings implements AutoCloseable {
    * Sets the options which ensure that a crash or a corrupt file is detected and never silently
    * repaired.
    */
-  private static void safety(DBOptions options, boolean create) {
+  private static void configureSafety(DBOptions options, boolean create) {
     options
         // Creating a database or column family deletes any existing table files.
         .setCreateIfMissing(create)
@@ -172,13 +172,14 @@ final class RocksSettings implements AutoCloseable {
    * Makes every flush and compaction write a new manifest and switch to it with a rename. A power
    * loss can tear an append, and RocksDB cannot open a manifest with a torn record.
    */
-  private static DBOptions replacingManifests() {
+  private static DBOptions manifestRolloverOptions() {
     Properties named = new Properties();
     named.setProperty("max_manifest_space_amp_pct", "0"); // RocksJava has no setter for it
     return DBOptions.getDBOptionsFromProps(named).setMaxManifestFileSize(1);
   }
 
-  private static void pace(DBOptions options, int backgroundJobs, WriteBufferManager buffers) {
+  private static void configureResources(
+      DBOptions options, int backgroundJobs, WriteBufferManager buffers) {
     int openFiles = openFiles();
     int shards = Math.max(1, openFiles / MIN_SHARD_FILES);
     options
@@ -210,7 +211,8 @@ final class RocksSettings implements AutoCloseable {
   static int openFiles(long processLimit) {
     return processLimit < 0
         ? MAX_OPEN_FILES
-        : (int) Math.max(MIN_OPEN_FILES, Math.min(MAX_OPEN_FILES, processLimit / OPEN_FILES_PART));
+        : (int)
+            Math.max(MIN_OPEN_FILES, Math.min(MAX_OPEN_FILES, processLimit / OPEN_FILES_DIVISOR));
   }
 
   private static long processFileLimit() {
@@ -219,7 +221,7 @@ final class RocksSettings implements AutoCloseable {
         : -1;
   }
 
-  private ColumnFamilyOptions family(Space space, CompressionType compression) {
+  private ColumnFamilyOptions familyOptions(Space space, CompressionType compression) {
 
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
@@ -236,7 +238,7 @@ final class RocksSettings implements AutoCloseable {
     }
     table.setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)));
     ColumnFamilyOptions options =
-        own(space == Space.HISTORY ? delayingRewrites() : new ColumnFamilyOptions());
+        own(space == Space.HISTORY ? delayedRewriteOptions() : new ColumnFamilyOptions());
     options
         .setTableFormatConfig(table)
         .setCompressionType(compression)
@@ -273,7 +275,7 @@ final class RocksSettings implements AutoCloseable {
    * Delaying that rewrite keeps it out of write bursts, and by then compaction has removed most of
    * the history. RocksJava has no setter for this option.
    */
-  private static ColumnFamilyOptions delayingRewrites() {
+  private static ColumnFamilyOptions delayedRewriteOptions() {
     Properties named = new Properties();
     named.setProperty("bottommost_file_compaction_delay", Integer.toString(REWRITE_DELAY_SECONDS));
     return ColumnFamilyOptions.getColumnFamilyOptionsFromProps(named);

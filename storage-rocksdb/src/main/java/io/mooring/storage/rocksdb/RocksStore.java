@@ -49,7 +49,7 @@ final class RocksStore implements OrderedStore {
   private final RocksDB db;
   private final List<ColumnFamilyHandle> handles;
   private final ColumnFamilyHandle[] families = new ColumnFamilyHandle[Space.values().length];
-  private final ReadOptions newest = new ReadOptions().setVerifyChecksums(true);
+  private final ReadOptions latestReadOptions = new ReadOptions().setVerifyChecksums(true);
   private final ScratchPool scratch = new ScratchPool();
   private final NativePath path;
   private final Flusher flusher;
@@ -109,7 +109,7 @@ final class RocksStore implements OrderedStore {
    * open views.
    */
   static RocksStore open(Path directory, RocksTuning tuning, long flushBytes, long closeWaitMs) {
-    NativeLibrary.load(directory);
+    RocksNativeLibrary.load(directory);
     return open(directory, tuning, flushBytes, closeWaitMs, false);
   }
 
@@ -125,7 +125,7 @@ final class RocksStore implements OrderedStore {
     } catch (IOException e) {
       throw new RocksErrors(directory).unexpected(e);
     }
-    NativeLibrary.loadApart();
+    RocksNativeLibrary.loadOutsideStore();
     return open(directory, tuning, Long.MAX_VALUE, CLOSE_WAIT_MS, true);
   }
 
@@ -141,7 +141,7 @@ final class RocksStore implements OrderedStore {
       }
       new ManifestMark(directory).check(errors);
       if (!readOnly) {
-        EarlierLogs.delete(directory);
+        LegacyWalFiles.delete(directory);
       }
       path = NativePath.of(directory);
     } catch (IOException e) {
@@ -152,7 +152,7 @@ final class RocksStore implements OrderedStore {
     try {
       DBOptions options = settings.dbOptions();
       if (readOnly) {
-        EarlierLogs.hide(options, path);
+        LegacyWalFiles.hide(options, path);
       }
       RocksDB db =
           readOnly
@@ -226,7 +226,7 @@ final class RocksStore implements OrderedStore {
    */
   void compactWhenQuiet(FileCompactor.Usage usage) {
     this.usage = usage;
-    compactorThread.eachSecond(
+    compactorThread.scheduleEverySecond(
         () -> {
           try {
             level0.poll();
@@ -252,10 +252,10 @@ final class RocksStore implements OrderedStore {
 
   @Override
   public StoreTxn begin() {
-    enter();
+    retain();
     @Nullable EngineException failure = flusher.failure();
     if (failure != null) {
-      users.leave();
+      users.releaseReference();
       throw failure;
     }
     return new RocksTxn(this);
@@ -276,10 +276,10 @@ final class RocksStore implements OrderedStore {
     // Count the commit only after the write. A snapshot taken in between is then newer than its
     // count suggests, which is harmless.
     commits++;
-    written();
-    flusher.committed(sequence, batch.getDataSize());
-    level0.written(batch.getDataSize());
-    compactor.committed(batch.getDataSize(), deleted);
+    releaseSharedSnapshot();
+    flusher.onCommit(sequence, batch.getDataSize());
+    level0.recordWrite(batch.getDataSize());
+    compactor.onCommit(batch.getDataSize(), deleted);
   }
 
   /**
@@ -287,7 +287,7 @@ final class RocksStore implements OrderedStore {
    */
   void putDefault(byte[] key, byte[] value) throws RocksDBException {
     db.put(settings.writeOptions(), key, value);
-    written();
+    releaseSharedSnapshot();
     Flusher.flushFully(db, settings.flushOptions(), handles);
   }
 
@@ -295,12 +295,12 @@ final class RocksStore implements OrderedStore {
    * Releases the shared snapshot, which would otherwise keep compactions from dropping deleted
    * rows.
    */
-  private void written() {
-    leaveSnapshot(shared.getAndSet(null));
+  private void releaseSharedSnapshot() {
+    releaseSnapshot(shared.getAndSet(null));
   }
 
   void txnClosed() {
-    users.leave();
+    users.releaseReference();
   }
 
   /**
@@ -314,10 +314,10 @@ final class RocksStore implements OrderedStore {
     while (true) {
       SharedSnapshot snapshot = shared.get();
       if (snapshot == null || snapshot.commits() != commits) {
-        share(snapshot);
-      } else if (snapshot.tryEnter()) {
+        replaceSharedSnapshot(snapshot);
+      } else if (snapshot.tryRetain()) {
         if (isClosed()) {
-          snapshot.leave();
+          snapshot.releaseReference();
           throw errors.closed();
         }
         return new RocksView(this, snapshot);
@@ -326,22 +326,22 @@ final class RocksStore implements OrderedStore {
   }
 
   /** Takes a new snapshot and shares it with this and subsequent views. */
-  private void share(@Nullable SharedSnapshot old) {
-    enter();
+  private void replaceSharedSnapshot(@Nullable SharedSnapshot old) {
+    retain();
     SharedSnapshot mine = new SharedSnapshot(db, users, commits);
     if (!shared.compareAndSet(old, mine)) {
-      mine.leave(); // another thread won the race
+      mine.releaseReference(); // another thread won the race
       return;
     }
-    leaveSnapshot(old);
+    releaseSnapshot(old);
     if (isClosed()) {
-      leaveSnapshot(shared.getAndSet(null));
+      releaseSnapshot(shared.getAndSet(null));
     }
   }
 
-  private static void leaveSnapshot(@Nullable SharedSnapshot snapshot) {
+  private static void releaseSnapshot(@Nullable SharedSnapshot snapshot) {
     if (snapshot != null) {
-      snapshot.leave();
+      snapshot.releaseReference();
     }
   }
 
@@ -349,8 +349,8 @@ final class RocksStore implements OrderedStore {
     return closed.get();
   }
 
-  private void enter() {
-    if (isClosed() || !users.tryEnter()) {
+  private void retain() {
+    if (isClosed() || !users.tryRetain()) {
       throw errors.closed();
     }
   }
@@ -393,7 +393,7 @@ final class RocksStore implements OrderedStore {
 
   RocksIterator iterator(Space space, ReadOptions options) {
     if (space == Space.LATEST) {
-      level0.listed();
+      level0.recordScan();
     }
     return db.newIterator(family(space), options);
   }
@@ -408,8 +408,8 @@ final class RocksStore implements OrderedStore {
   }
 
   /** Returns the options for reading the newest commit without a snapshot. */
-  ReadOptions newest() {
-    return newest;
+  ReadOptions latestReadOptions() {
+    return latestReadOptions;
   }
 
   ScratchPool scratch() {
@@ -427,11 +427,11 @@ final class RocksStore implements OrderedStore {
 
   @Override
   public void sync() {
-    enter();
+    retain();
     try {
       flusher.sync();
     } finally {
-      users.leave();
+      users.releaseReference();
     }
   }
 
@@ -443,7 +443,7 @@ final class RocksStore implements OrderedStore {
   @Override
   public void defragment() {
     FileCompactor.Usage known = Objects.requireNonNull(usage, "compactWhenQuiet comes first");
-    compactorThread.await(
+    compactorThread.runAndWait(
         () -> {
           try {
             compactor.compactNow(known);
@@ -458,11 +458,11 @@ final class RocksStore implements OrderedStore {
   public FileCheck checkFiles() {
     FileCheck tables = new TableFileCheck(db, errors);
     return () -> {
-      enter();
+      retain();
       try {
         return tables.step();
       } finally {
-        users.leave();
+        users.releaseReference();
       }
     };
   }
@@ -505,8 +505,8 @@ final class RocksStore implements OrderedStore {
     compactor.cancel();
     compactorThread.close();
     flusher.close(flush);
-    leaveSnapshot(shared.getAndSet(null));
-    users.leave();
+    releaseSnapshot(shared.getAndSet(null));
+    users.releaseReference();
     try {
       released.await(closeWaitMs, TimeUnit.MILLISECONDS);
       preloader.awaitIdle();
@@ -520,7 +520,7 @@ final class RocksStore implements OrderedStore {
    * before its options.
    */
   private void release() {
-    newest.close();
+    latestReadOptions.close();
     handles.forEach(ColumnFamilyHandle::close);
     db.close();
     compactor.close();

@@ -75,7 +75,7 @@ final class RocksTxn implements StoreTxn {
   @Override
   public @Nullable ByteBuffer get(Space space, byte[] key) {
     checkOpen();
-    return store.get(space, store.newest(), key, scratch);
+    return store.get(space, store.latestReadOptions(), key, scratch);
   }
 
   @Override

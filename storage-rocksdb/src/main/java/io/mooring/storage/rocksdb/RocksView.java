@@ -83,6 +83,6 @@ final class RocksView implements StoreView {
     if (scratch != null) {
       store.scratch().giveBack(scratch);
     }
-    snapshot.leave();
+    snapshot.releaseReference();
   }
 }

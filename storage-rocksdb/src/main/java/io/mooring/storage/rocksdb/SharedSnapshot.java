@@ -40,12 +40,12 @@ final class SharedSnapshot {
     return commits;
   }
 
-  boolean tryEnter() {
-    return users.tryEnter();
+  boolean tryRetain() {
+    return users.tryRetain();
   }
 
-  void leave() {
-    users.leave();
+  void releaseReference() {
+    users.releaseReference();
   }
 
   /** The options never change, so views on different threads may share them. */
@@ -58,6 +58,6 @@ final class SharedSnapshot {
     readOptions.close();
     db.releaseSnapshot(snapshot);
     snapshot.close();
-    databaseUsers.leave();
+    databaseUsers.releaseReference();
   }
 }

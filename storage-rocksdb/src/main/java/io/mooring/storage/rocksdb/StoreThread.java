@@ -20,7 +20,7 @@ final class StoreThread {
   private final ScheduledThreadPoolExecutor thread;
 
   StoreThread(String name, RefCount users, RocksErrors errors) {
-    if (!users.tryEnter()) {
+    if (!users.tryRetain()) {
       throw new IllegalStateException("the database was released before " + name + " started");
     }
     this.errors = errors;
@@ -28,14 +28,14 @@ final class StoreThread {
         new ScheduledThreadPoolExecutor(1, task -> new Thread(task, name)) {
           @Override
           protected void terminated() {
-            users.leave();
+            users.releaseReference();
           }
         };
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
   /** Runs a task once per second. The task must not throw. */
-  void eachSecond(Runnable task) {
+  void scheduleEverySecond(Runnable task) {
     var unused = thread.scheduleWithFixedDelay(task, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
   }
 
@@ -51,7 +51,7 @@ final class StoreThread {
   /**
    * Runs a task, waits for it to finish, and rethrows any {@link EngineException} that it throws.
    */
-  void await(Runnable task) {
+  void runAndWait(Runnable task) {
     try {
       thread.submit(task).get();
     } catch (RejectedExecutionException | CancellationException e) {

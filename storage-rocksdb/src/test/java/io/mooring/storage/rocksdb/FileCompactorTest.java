@@ -91,8 +91,8 @@ class FileCompactorTest {
   @Test
   void level0IsKeptSmallOnlyWhileListsPrevail() throws RocksDBException {
     assertThat(triggerAfterLists(10)).isEqualTo(RocksSettings.LEVEL0_COMPACTION_FILES);
-    assertThat(triggerAfterLists(2_000)).isEqualTo(Level0Trigger.FILES_FOR_LISTS);
-    assertThat(triggerAfterLists(0)).isEqualTo(Level0Trigger.FILES_FOR_LISTS);
+    assertThat(triggerAfterLists(2_000)).isEqualTo(Level0Trigger.FILES_FOR_SCANS);
+    assertThat(triggerAfterLists(0)).isEqualTo(Level0Trigger.FILES_FOR_SCANS);
     put("/k/", 30, 200_000);
     assertThat(triggerAfterLists(10)).isEqualTo(RocksSettings.LEVEL0_COMPACTION_FILES);
 

@@ -16,7 +16,7 @@ class FlusherTest {
   /** A flush that does not wait stands for one that waits for the wrong memtables. */
   @Test
   void aFlushThatReturnsEarlyIsNotTakenAsDone(@TempDir Path directory) throws RocksDBException {
-    NativeLibrary.load(directory);
+    RocksNativeLibrary.load(directory);
     try (Options options = new Options().setCreateIfMissing(true).setAtomicFlush(true);
         FlushOptions early = new FlushOptions().setWaitForFlush(false);
         RocksDB db = RocksDB.open(options, directory.toString())) {

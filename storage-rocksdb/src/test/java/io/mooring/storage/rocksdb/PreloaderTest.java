@@ -34,7 +34,7 @@ class PreloaderTest {
   void aColdStoreIsLoadedAndAgainOnlyAfterARest() throws InterruptedException {
     assertThat(preload()).isEqualTo(300_000);
     assertThat(preload()).isEqualTo(300_000);
-    nowNs += Preloader.MIN_REST_NS;
+    nowNs += Preloader.MIN_PAUSE_NS;
     assertThat(preload()).isEqualTo(600_000);
   }
 

@@ -47,7 +47,7 @@ public final class CommittedLog {
   }
 
   /** Returns the change that wrote {@code value} to an object, or null if there is none. */
-  @Nullable Change of(String object, String value) {
+  @Nullable Change changeThatWrote(String object, String value) {
     return byValue.get(object + "=" + value);
   }
 
@@ -76,8 +76,8 @@ public final class CommittedLog {
    * Checks the log's internal consistency: no revision is skipped, no value is written twice, and
    * each key's version and create revision follow from its earlier changes.
    */
-  public void checkShape(Report report) {
-    report.judged("committed changes", changes.size());
+  public void checkConsistency(Report report) {
+    report.checked("committed changes", changes.size());
     Map<String, Change> latest = new HashMap<>();
     long revision = FIRST_REVISION;
     for (Change change : changes) {
@@ -85,15 +85,15 @@ public final class CommittedLog {
       report.check(follows, "P2 revision %d is followed by %s", revision, change);
       revision = change.revision();
       Change before = latest.put(change.key(), change);
-      checkLife(before, change, report);
+      checkKeyMetadata(before, change, report);
       if (change.value() != null) {
-        Change first = of(objectOf(change), change.value());
+        Change first = changeThatWrote(objectOf(change), change.value());
         report.check(change.equals(first), "P2 applied twice: %s and %s", first, change);
       }
     }
   }
 
-  private static void checkLife(@Nullable Change before, Change change, Report report) {
+  private static void checkKeyMetadata(@Nullable Change before, Change change, Report report) {
     boolean lives = before != null && before.value() != null;
     if (change.value() == null) {
       report.check(lives, "M1 deletes what is not there: %s after %s", change, before);

@@ -1,6 +1,6 @@
 package io.mooring.check;
 
-import io.mooring.check.LeaseTape.Renewal;
+import io.mooring.check.RecordedLease.Renewal;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,14 +20,15 @@ public final class LeaseCheck {
    *
    * @param watchers watch histories that may contain the deletes of the leases' keys
    */
-  public static void check(List<LeaseTape> leases, List<WatchTape> watchers, Report report) {
+  public static void check(
+      List<RecordedLease> leases, List<RecordedWatch> watchers, Report report) {
     Map<String, Long> goneNs = goneNs(watchers);
-    for (LeaseTape lease : leases) {
+    for (RecordedLease lease : leases) {
       Long gone = goneNs.get(lease.key());
       if (gone == null) {
         continue;
       }
-      report.judged("expired leases", 1);
+      report.checked("expired leases", 1);
       for (Renewal renewal : lease.renewals()) {
         if (renewal.ttlSeconds() > 0) {
           check(lease, renewal, gone, report);
@@ -36,7 +37,7 @@ public final class LeaseCheck {
     }
   }
 
-  private static void check(LeaseTape lease, Renewal renewal, long goneNs, Report report) {
+  private static void check(RecordedLease lease, Renewal renewal, long goneNs, Report report) {
     long livedNs = goneNs - renewal.callNs();
     report.check(
         livedNs >= 0,
@@ -51,10 +52,10 @@ public final class LeaseCheck {
         renewal.ttlSeconds());
   }
 
-  private static Map<String, Long> goneNs(List<WatchTape> watchers) {
+  private static Map<String, Long> goneNs(List<RecordedWatch> watchers) {
     Map<String, Long> goneNs = new HashMap<>();
-    for (WatchTape tape : watchers) {
-      for (WatchTape.Response response : tape.responses()) {
+    for (RecordedWatch tape : watchers) {
+      for (RecordedWatch.Response response : tape.responses()) {
         for (Change change : response.changes()) {
           if (change.value() == null) {
             goneNs.merge(change.key(), response.seenNs(), Math::min);

@@ -1,10 +1,10 @@
 package io.mooring.check;
 
-import io.mooring.check.Facts.Resolved;
 import io.mooring.check.Linearizer.Result;
 import io.mooring.check.Linearizer.Verdict;
 import io.mooring.check.Operation.Kind;
 import io.mooring.check.Operation.Mode;
+import io.mooring.check.OutcomeResolver.Resolved;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,7 @@ import java.util.TreeMap;
 public final class Linearizability {
 
   /** Name of the report counter for checked operations. */
-  public static final String JUDGED = "linearizable operations";
+  public static final String CHECKED_OPERATIONS = "linearizable operations";
 
   private static final int MAX_STATES = 1_000_000;
 
@@ -42,14 +42,14 @@ public final class Linearizability {
         byObject.computeIfAbsent(operation.object(), key -> new ArrayList<>()).add(operation);
       }
     }
-    byObject.forEach((object, operations) -> judge(object, operations, report, maxStates));
+    byObject.forEach((object, operations) -> checkObject(object, operations, report, maxStates));
   }
 
-  private static void judge(
+  private static void checkObject(
       String object, List<Operation> operations, Report report, int maxStates) {
-    Resolved resolved = Facts.resolve(operations);
-    report.judged(JUDGED, resolved.known().size());
-    report.judged("objects", 1);
+    Resolved resolved = OutcomeResolver.resolve(operations);
+    report.checked(CHECKED_OPERATIONS, resolved.known().size());
+    report.checked("objects", 1);
     if (resolved.problem() != null) {
       report.problem("%s (object %s)", resolved.problem(), object);
       return;
@@ -59,7 +59,7 @@ public final class Linearizability {
         list
             ? search(new ListModel(), resolved, maxStates)
             : search(new RegisterModel(), resolved, maxStates);
-    report.judged("states searched", result.states());
+    report.checked("states searched", result.states());
     report.check(
         result.verdict() == Verdict.LINEARIZABLE,
         "P1 object %s is %s: %s",

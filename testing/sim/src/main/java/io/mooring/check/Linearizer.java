@@ -64,13 +64,13 @@ final class Linearizer<S> {
   }
 
   /** A position in the order: its candidates, how many have been tried, and the preceding state. */
-  private static final class Place<S> {
+  private static final class Frame<S> {
     final int[] candidates;
     final S before;
     int tried;
     int chosen = -1;
 
-    Place(int[] candidates, S before) {
+    Frame(int[] candidates, S before) {
       this.candidates = candidates;
       this.before = before;
     }
@@ -105,10 +105,10 @@ final class Linearizer<S> {
 
   /** Runs the search. May be called only once. */
   Result run() {
-    Deque<Place<S>> order = new ArrayDeque<>();
-    order.push(new Place<>(candidates(), model.initial()));
+    Deque<Frame<S>> order = new ArrayDeque<>();
+    order.push(new Frame<>(candidates(), model.initial()));
     while (knownPlaced < knownCount) {
-      Place<S> place = order.element();
+      Frame<S> place = order.element();
       if (place.chosen >= 0) {
         unplace(place.chosen);
         place.chosen = -1;
@@ -118,9 +118,9 @@ final class Linearizer<S> {
         return new Result(Verdict.UNDECIDED, "gave up after " + maxStates + " states", maxStates);
       }
       if (after != null) {
-        order.push(new Place<>(candidates(), after));
+        order.push(new Frame<>(candidates(), after));
       } else {
-        noteFurthest(place);
+        recordLongestOrder(place);
         order.pop();
         if (order.isEmpty()) {
           return new Result(Verdict.NOT_LINEARIZABLE, furthest, seen.size());
@@ -135,7 +135,7 @@ final class Linearizer<S> {
    *
    * @return the resulting state, or null if no candidate is left
    */
-  private @Nullable S tryNext(Place<S> place) {
+  private @Nullable S tryNext(Frame<S> place) {
     while (place.tried < place.candidates.length) {
       int candidate = place.candidates[place.tried++];
       S after = model.step(place.before, operations.get(candidate));
@@ -200,7 +200,7 @@ final class Linearizer<S> {
         state);
   }
 
-  private void noteFurthest(Place<S> place) {
+  private void recordLongestOrder(Frame<S> place) {
     if (knownPlaced <= mostPlaced) {
       return;
     }

@@ -23,7 +23,7 @@ final class ListModel implements ObjectModel<ListModel.State> {
       return new State(size + 1, element, this, 31 * hash + element.hashCode());
     }
 
-    boolean holds(List<Version> elements) {
+    boolean matches(List<Version> elements) {
       State at = this;
       int i = elements.size();
       boolean same = i == size;
@@ -65,13 +65,14 @@ final class ListModel implements ObjectModel<ListModel.State> {
   @Override
   public @Nullable State step(State state, Operation operation) {
     return switch (operation.kind()) {
-      case GET -> operation.observed() == null || state.holds(operation.observed()) ? state : null;
+      case GET ->
+          operation.observed() == null || state.matches(operation.observed()) ? state : null;
       case APPEND -> {
         if (operation.value() == null) {
           throw new IllegalArgumentException("appends nothing: " + operation);
         }
         State next = state.append(new Version(operation.value(), operation.revision()));
-        yield operation.observed() == null || next.holds(operation.observed()) ? next : null;
+        yield operation.observed() == null || next.matches(operation.observed()) ? next : null;
       }
       case PUT, CAS, DELETE -> throw new IllegalArgumentException("not of a list: " + operation);
     };

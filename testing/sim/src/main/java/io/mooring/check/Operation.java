@@ -85,7 +85,7 @@ public record Operation(
   }
 
   /** Returns whether the operation received a response that depends on the state of the store. */
-  public boolean answered() {
+  public boolean responded() {
     return outcome == Outcome.DONE || outcome == Outcome.REFUSED;
   }
 

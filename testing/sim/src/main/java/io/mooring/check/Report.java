@@ -14,17 +14,17 @@ public final class Report {
 
   private static final int MAX_PROBLEMS = 50;
 
-  private final Map<String, Long> judged = new TreeMap<>();
+  private final Map<String, Long> checked = new TreeMap<>();
   private final List<String> problems = new ArrayList<>();
 
   /** Adds {@code count} to the number of checked items of one kind. */
-  public void judged(String what, long count) {
-    judged.merge(what, count, Long::sum);
+  public void checked(String what, long count) {
+    checked.merge(what, count, Long::sum);
   }
 
   /** Returns the number of checked items of one kind. */
   public long count(String what) {
-    return judged.getOrDefault(what, 0L);
+    return checked.getOrDefault(what, 0L);
   }
 
   /** Records a violation. The message starts with the rule's ID, such as P1 or R4. */
@@ -49,6 +49,6 @@ public final class Report {
 
   @Override
   public String toString() {
-    return "judged " + judged + (problems.isEmpty() ? ", all good" : ", found " + problems);
+    return "judged " + checked + (problems.isEmpty() ? ", all good" : ", found " + problems);
   }
 }

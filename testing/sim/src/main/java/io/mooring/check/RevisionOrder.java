@@ -18,19 +18,19 @@ public final class RevisionOrder {
 
   /** Checks a history, ignoring serializable reads and reads at past revisions. */
   public static void check(List<Operation> history, Report report) {
-    List<Operation> answered =
+    List<Operation> responded =
         history.stream()
-            .filter(each -> each.answered() && each.mode() == Mode.LINEARIZABLE)
+            .filter(each -> each.responded() && each.mode() == Mode.LINEARIZABLE)
             .toList();
-    report.judged("ordered revisions", answered.size());
-    checkUnique(answered, report);
-    checkRealTime(answered, report);
-    answered.forEach(operation -> checkObserved(operation, report));
+    report.checked("ordered revisions", responded.size());
+    checkUnique(responded, report);
+    checkRealTime(responded, report);
+    responded.forEach(operation -> checkObserved(operation, report));
   }
 
-  private static void checkUnique(List<Operation> answered, Report report) {
+  private static void checkUnique(List<Operation> responded, Report report) {
     Map<Long, Operation> byRevision = new HashMap<>();
-    for (Operation operation : answered) {
+    for (Operation operation : responded) {
       if (operation.changed()) {
         Operation other = byRevision.put(operation.revision(), operation);
         report.check(
@@ -43,11 +43,11 @@ public final class RevisionOrder {
     }
   }
 
-  private static void checkRealTime(List<Operation> answered, Report report) {
+  private static void checkRealTime(List<Operation> responded, Report report) {
     List<Operation> byCall =
-        answered.stream().sorted(Comparator.comparingLong(Operation::callNs)).toList();
+        responded.stream().sorted(Comparator.comparingLong(Operation::callNs)).toList();
     List<Operation> byReturn =
-        answered.stream().sorted(Comparator.comparingLong(Operation::returnNs)).toList();
+        responded.stream().sorted(Comparator.comparingLong(Operation::returnNs)).toList();
     int returned = 0;
     Operation newest = null;
     for (Operation operation : byCall) {

@@ -1,6 +1,6 @@
 package io.mooring.check;
 
-import io.mooring.check.WatchTape.Response;
+import io.mooring.check.RecordedWatch.Response;
 import java.util.List;
 
 /**
@@ -18,7 +18,7 @@ public final class WatchCheck {
    *
    * @param through the revision up to which the watcher must have received all events
    */
-  public static void check(WatchTape tape, CommittedLog log, long through, Report report) {
+  public static void check(RecordedWatch tape, CommittedLog log, long through, Report report) {
     List<Change> expected =
         log.changes().stream()
             .filter(each -> each.revision() >= tape.startRevision())
@@ -50,10 +50,10 @@ public final class WatchCheck {
             tape.name(),
             progress);
       } else {
-        checkWhole(tape, expected, position, report);
+        checkRevisionNotSplit(tape, expected, position, report);
       }
     }
-    report.judged("watch events", position);
+    report.checked("watch events", position);
     report.check(
         position == expected.size() || expected.get(position).revision() > through,
         "P11 %s: nothing from revision %s on, the log goes to %s",
@@ -62,8 +62,8 @@ public final class WatchCheck {
         through);
   }
 
-  private static void checkWhole(
-      WatchTape tape, List<Change> expected, int position, Report report) {
+  private static void checkRevisionNotSplit(
+      RecordedWatch tape, List<Change> expected, int position, Report report) {
     boolean split =
         position < expected.size()
             && expected.get(position).revision() == expected.get(position - 1).revision();
@@ -75,7 +75,7 @@ public final class WatchCheck {
   }
 
   private static String difference(
-      WatchTape tape, List<Change> expected, int position, Change got) {
+      RecordedWatch tape, List<Change> expected, int position, Change got) {
     Change want = position < expected.size() ? expected.get(position) : null;
     int at = expected.indexOf(got);
     String broken =

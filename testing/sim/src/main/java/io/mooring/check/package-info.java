@@ -1,7 +1,7 @@
 /**
  * Checks recorded client histories against the store's guarantees: the operations must be
  * linearizable, and revisions, watches and leases must behave as promised. Start with {@link
- * io.mooring.check.Verdicts}, which runs all checks.
+ * io.mooring.check.HistoryChecker}, which runs all checks.
  *
  * <p>The package is plain single-threaded Java that works on recorded values, and depends on no
  * server or protocol. A history consists of {@link io.mooring.check.Operation}s, and the committed

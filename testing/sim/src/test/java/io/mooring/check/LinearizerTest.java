@@ -100,7 +100,7 @@ class LinearizerTest {
 
   /**
    * Returns whether each compare-and-set expects a revision that some answer has shown. The checker
-   * requires this of a workload; see {@link Facts}.
+   * requires this of a workload; see {@link OutcomeResolver}.
    */
   private static boolean expectsOnlyWhatWasSeen(List<Operation> history) {
     for (Operation operation : history) {

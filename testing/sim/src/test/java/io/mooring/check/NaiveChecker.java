@@ -59,7 +59,7 @@ final class NaiveChecker {
   }
 
   private boolean anyOrder(List<Operation> remaining, List<Version> state) {
-    if (remaining.stream().noneMatch(Operation::answered)) {
+    if (remaining.stream().noneMatch(Operation::responded)) {
       return true;
     }
     for (Operation next : remaining) {

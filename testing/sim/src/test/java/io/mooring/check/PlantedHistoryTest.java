@@ -37,7 +37,7 @@ class PlantedHistoryTest {
     someWrites();
     Report report = script.judge();
     assertThat(report.problems()).isEmpty();
-    assertThat(report.count(Linearizability.JUDGED)).isEqualTo(script.history.size());
+    assertThat(report.count(Linearizability.CHECKED_OPERATIONS)).isEqualTo(script.history.size());
     assertThat(report.count("replayed answers")).isEqualTo(script.history.size());
   }
 

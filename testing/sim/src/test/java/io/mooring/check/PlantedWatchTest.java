@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.check.FakeStore.Write;
-import io.mooring.check.LeaseTape.Renewal;
-import io.mooring.check.WatchTape.Response;
+import io.mooring.check.RecordedLease.Renewal;
+import io.mooring.check.RecordedWatch.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -84,8 +84,8 @@ class PlantedWatchTest {
 
   private static List<String> lease(List<Response> seen, Renewal renewal) {
     Report report = new Report();
-    LeaseTape tape = new LeaseTape(1, "lease/1", List.of(renewal));
-    LeaseCheck.check(List.of(tape), List.of(new WatchTape("w", "", 1, seen)), report);
+    RecordedLease tape = new RecordedLease(1, "lease/1", List.of(renewal));
+    LeaseCheck.check(List.of(tape), List.of(new RecordedWatch("w", "", 1, seen)), report);
     assertThat(report.count("expired leases")).isEqualTo(1);
     return report.problems();
   }
@@ -107,7 +107,7 @@ class PlantedWatchTest {
     Report report = new Report();
     CommittedLog log = new CommittedLog(script.store.log());
     long through = prefix.isEmpty() ? log.lastRevision() : 0;
-    WatchCheck.check(new WatchTape("watch", prefix, 2, responses), log, through, report);
+    WatchCheck.check(new RecordedWatch("watch", prefix, 2, responses), log, through, report);
     return report;
   }
 }

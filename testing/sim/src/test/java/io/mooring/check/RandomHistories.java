@@ -142,7 +142,7 @@ final class RandomHistories {
       List<Version> seen = states.get(random.nextInt(states.size()));
       return with(of, of.callNs(), of.returnNs(), of.outcome(), seen, of.revision());
     }
-    if (dice < 75 && of.answered()) {
+    if (dice < 75 && of.responded()) {
       int shift = random.nextInt(8 * STEP_NS) - 4 * STEP_NS;
       return with(
           of,

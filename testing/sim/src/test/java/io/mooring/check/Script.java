@@ -4,7 +4,7 @@ import io.mooring.check.FakeStore.Write;
 import io.mooring.check.Operation.Kind;
 import io.mooring.check.Operation.Mode;
 import io.mooring.check.Operation.Outcome;
-import io.mooring.check.WatchTape.Response;
+import io.mooring.check.RecordedWatch.Response;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -128,7 +128,7 @@ final class Script {
 
   /** Runs all checks except those of watches and leases. */
   Report judge() {
-    return Verdicts.judge(history, new CommittedLog(store.log()), List.of(), List.of());
+    return HistoryChecker.check(history, new CommittedLog(store.log()), List.of(), List.of());
   }
 
   private static Version version(Change change) {

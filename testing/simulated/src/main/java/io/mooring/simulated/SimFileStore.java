@@ -43,7 +43,7 @@ public final class SimFileStore implements FileStore {
   public int failDeletions;
 
   /** Number of writes that did not fit on the disk. */
-  public long refusedWrites;
+  public long rejectedWrites;
 
   /** Capacity of the disk in bytes. */
   public long capacityBytes = Long.MAX_VALUE;
@@ -335,7 +335,7 @@ public final class SimFileStore implements FileStore {
       }
       long grows = Math.max(0, position + bytes - inode.size);
       if (grows > 0 && usedBytes() + grows > capacityBytes) {
-        refusedWrites++;
+        rejectedWrites++;
         throw new IOException("No space left on device");
       }
       byte[] copy = new byte[bytes];

@@ -175,7 +175,7 @@ public final class SimScheduler {
       }
       tasks.add(task);
       if (tasks.size() == 1) {
-        beSlow();
+        applySlowdown();
       }
     }
 
@@ -225,7 +225,7 @@ public final class SimScheduler {
       failureHandler = handler;
     }
 
-    private void beSlow() {
+    private void applySlowdown() {
       long forNs = slownessNs.getAsLong();
       if (forNs > 0) {
         pauseUntil(nowNs + forNs);
@@ -273,7 +273,7 @@ public final class SimScheduler {
         current = outer;
       }
       if (!tasks.isEmpty()) {
-        beSlow();
+        applySlowdown();
       }
     }
   }

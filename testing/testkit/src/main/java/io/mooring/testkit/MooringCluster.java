@@ -1,7 +1,7 @@
 package io.mooring.testkit;
 
 import io.mooring.testkit.internal.ClusterHandle;
-import io.mooring.testkit.internal.Stubs;
+import io.mooring.testkit.internal.StubRegistrations;
 import io.mooring.testkit.internal.bridge.ClusterControl;
 import io.mooring.testkit.internal.bridge.ClusterSpec;
 import io.mooring.testkit.internal.bridge.MemberIdentity;
@@ -41,7 +41,7 @@ public final class MooringCluster implements AutoCloseable {
   private final ClusterHandle handle;
   private final ClusterControl control;
   private final List<ClusterMember> members;
-  private final Stubs stubs;
+  private final StubRegistrations stubs;
 
   private MooringCluster(ClusterHandle handle) {
     this.handle = handle;
@@ -51,7 +51,7 @@ public final class MooringCluster implements AutoCloseable {
       started.add(new ClusterMember(handle, started.size(), identity));
     }
     this.members = List.copyOf(started);
-    this.stubs = Stubs.of(clientUrls());
+    this.stubs = StubRegistrations.of(clientUrls());
   }
 
   /** Starts a single-member cluster. See {@link #start(int)}. */

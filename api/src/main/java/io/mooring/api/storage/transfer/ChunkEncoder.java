@@ -35,7 +35,7 @@ public final class ChunkEncoder {
 
   /** Returns the next chunk as a new array, and clears the buffer. The buffer may be empty. */
   public byte[] chunk(RecordBuffer buffer) {
-    int front = TransferFormat.CHUNK_FRONT_BYTES;
+    int front = TransferFormat.CHUNK_HEADER_BYTES;
     if (digest != null) {
       digest.update(buffer.bytes, front, buffer.end - front);
     }
@@ -72,7 +72,7 @@ public final class ChunkEncoder {
     int end = buffer.end;
     byte[] chunk = Arrays.copyOf(buffer.bytes, end + Integer.BYTES);
     ByteBuffer frame = ByteBuffer.wrap(chunk);
-    frame.putInt(end - TransferFormat.CHUNK_FRONT_BYTES).putInt(++sequence);
+    frame.putInt(end - TransferFormat.CHUNK_HEADER_BYTES).putInt(++sequence);
     frame.putInt(end, TransferFormat.crc(chunk, 0, end));
     buffer.clear();
     return chunk;

@@ -71,7 +71,7 @@ final class EngineLoader implements TransferSink {
                 state.compactRevision());
     batch = null;
     if (loaded.keyCount() != state.keyCount()) {
-      throw TransferFormat.damaged(
+      throw TransferFormat.corrupt(
           "it announced " + state.keyCount() + " keys but contained " + loaded.keyCount());
     }
   }

@@ -76,7 +76,7 @@ public record HeapLimit(long heapBytes) {
    * Returns the error for a store that needs at least {@code storeBytes}. The message suggests a
    * heap size at which the store would not be full.
    */
-  public EngineException exceededBy(long storeBytes) {
+  public EngineException exceededError(long storeBytes) {
     return new EngineException(
         EngineException.Kind.FULL,
         ("the store needs at least %s MiB of heap, but a %s MiB heap has room for only %s MiB;"

@@ -18,7 +18,7 @@ public final class RecordBuffer {
   byte[] bytes;
 
   /** End of the records in {@link #bytes}. */
-  int end = TransferFormat.CHUNK_FRONT_BYTES;
+  int end = TransferFormat.CHUNK_HEADER_BYTES;
 
   int records;
 
@@ -58,7 +58,7 @@ public final class RecordBuffer {
   }
 
   void clear() {
-    end = TransferFormat.CHUNK_FRONT_BYTES;
+    end = TransferFormat.CHUNK_HEADER_BYTES;
     records = 0;
   }
 }

@@ -39,8 +39,8 @@ final class TransferFormat {
   static final long DIGESTED_MAGIC = 0x4d4f4f5258464552L; // "MOORXFER"
   static final long FILE_MAGIC = 0x4d4f4f5246494c45L; // "MOORFILE"
   static final int HEADER_BYTES = 16;
-  static final int CHUNK_FRONT_BYTES = 8;
-  static final int CHUNK_OVERHEAD_BYTES = CHUNK_FRONT_BYTES + 4;
+  static final int CHUNK_HEADER_BYTES = 8;
+  static final int CHUNK_OVERHEAD_BYTES = CHUNK_HEADER_BYTES + 4;
   static final int DIGEST_BYTES = 32;
 
   static final byte STATE = 1;
@@ -71,7 +71,7 @@ final class TransferFormat {
     return (int) crc.getValue();
   }
 
-  static EngineException damaged(String what) {
+  static EngineException corrupt(String what) {
     return new EngineException(
         EngineException.Kind.CORRUPT, "transfer stream is corrupted: " + what, null);
   }

@@ -38,7 +38,7 @@ public final class TransferReader implements AutoCloseable {
   private @Nullable EngineState state;
   private byte @Nullable [] contentDigest;
   private boolean complete;
-  private boolean over;
+  private boolean finished;
 
   private TransferReader(TransferSink sink) {
     this.sink = sink;
@@ -82,20 +82,20 @@ public final class TransferReader implements AutoCloseable {
 
   /** Reads the next chunk. The array is not retained. */
   public void accept(byte[] chunk) {
-    if (over) {
-      throw refuse(TransferFormat.damaged("unexpected trailing bytes"));
+    if (finished) {
+      throw reject(TransferFormat.corrupt("unexpected trailing bytes"));
     }
     try {
       if (headerSeen) {
         records(chunk);
       } else {
-        header(chunk);
+        readHeader(chunk);
         headerSeen = true;
       }
     } catch (EngineException e) {
-      throw refuse(e);
+      throw reject(e);
     } catch (BufferUnderflowException e) {
-      throw refuse(TransferFormat.damaged("chunk " + sequence + " ends inside a record"));
+      throw reject(TransferFormat.corrupt("chunk " + sequence + " ends inside a record"));
     }
   }
 
@@ -112,8 +112,8 @@ public final class TransferReader implements AutoCloseable {
   public EngineState finish() {
     EngineState carried = state;
     if (!complete() || carried == null) {
-      throw refuse(
-          TransferFormat.damaged(
+      throw reject(
+          TransferFormat.corrupt(
               "truncated after chunk " + sequence + " (" + records + " records)"));
     }
     return carried;
@@ -140,31 +140,31 @@ public final class TransferReader implements AutoCloseable {
   /** Abandons the stream if it is incomplete. */
   @Override
   public void close() {
-    if (!over) {
-      over = true;
+    if (!finished) {
+      finished = true;
       sink.abandon();
     }
   }
 
-  private EngineException refuse(EngineException cause) {
+  private EngineException reject(EngineException cause) {
     close();
     complete = false;
     contentDigest = null;
     return cause;
   }
 
-  private void header(byte[] chunk) {
+  private void readHeader(byte[] chunk) {
     if (chunk.length != TransferFormat.HEADER_BYTES) {
-      throw TransferFormat.damaged("header of " + chunk.length + " bytes");
+      throw TransferFormat.corrupt("header of " + chunk.length + " bytes");
     }
     ByteBuffer header = ByteBuffer.wrap(chunk);
     long magic = header.getLong();
     if (magic != TransferFormat.DIGESTED_MAGIC && magic != TransferFormat.FILE_MAGIC) {
-      throw TransferFormat.damaged("not a transfer stream (wrong magic)");
+      throw TransferFormat.corrupt("not a transfer stream (wrong magic)");
     }
     int version = header.getInt();
     if (header.getInt() != TransferFormat.crc(chunk, 0, 12)) {
-      throw TransferFormat.damaged("checksum mismatch in the header");
+      throw TransferFormat.corrupt("checksum mismatch in the header");
     }
     if (version > TransferFormat.VERSION) {
       throw new EngineException(
@@ -184,24 +184,24 @@ public final class TransferReader implements AutoCloseable {
   private void records(byte[] chunk) {
     sequence++;
     int end = chunk.length - 4;
-    if (end < TransferFormat.CHUNK_FRONT_BYTES) {
-      throw TransferFormat.damaged("chunk " + sequence + " of " + chunk.length + " bytes");
+    if (end < TransferFormat.CHUNK_HEADER_BYTES) {
+      throw TransferFormat.corrupt("chunk " + sequence + " of " + chunk.length + " bytes");
     }
     ByteBuffer in = ByteBuffer.wrap(chunk);
     if (in.getInt(end) != TransferFormat.crc(chunk, 0, end)) {
-      throw TransferFormat.damaged("checksum mismatch in chunk " + sequence);
+      throw TransferFormat.corrupt("checksum mismatch in chunk " + sequence);
     }
-    if (in.getInt() != end - TransferFormat.CHUNK_FRONT_BYTES) {
-      throw TransferFormat.damaged("invalid length of chunk " + sequence);
+    if (in.getInt() != end - TransferFormat.CHUNK_HEADER_BYTES) {
+      throw TransferFormat.corrupt("invalid length of chunk " + sequence);
     }
     int found = in.getInt();
     if (found != sequence) {
-      throw TransferFormat.damaged("received chunk " + found + ", expected chunk " + sequence);
+      throw TransferFormat.corrupt("received chunk " + found + ", expected chunk " + sequence);
     }
     in.limit(end);
     while (in.hasRemaining()) {
       if (complete()) {
-        throw TransferFormat.damaged("records after the end marker");
+        throw TransferFormat.corrupt("records after the end marker");
       }
       int start = in.position();
       byte kind = in.get();
@@ -220,7 +220,7 @@ public final class TransferReader implements AutoCloseable {
     boolean afterChange = lastKind == TransferFormat.PUT || lastKind == TransferFormat.TOMBSTONE;
     if ((state == null) != (kind == TransferFormat.STATE)
         || (kind < lastKind && !(change && afterChange))) {
-      throw TransferFormat.damaged("record kind " + kind + " after kind " + lastKind);
+      throw TransferFormat.corrupt("record kind " + kind + " after kind " + lastKind);
     }
     switch (kind) {
       case TransferFormat.STATE -> state(in);
@@ -228,7 +228,7 @@ public final class TransferReader implements AutoCloseable {
       case TransferFormat.SEED, TransferFormat.PUT -> version(kind, in);
       case TransferFormat.TOMBSTONE -> tombstone(in);
       case TransferFormat.END -> end(in);
-      default -> throw TransferFormat.damaged("unknown record kind " + kind);
+      default -> throw TransferFormat.corrupt("unknown record kind " + kind);
     }
     lastKind = kind;
   }
@@ -242,7 +242,7 @@ public final class TransferReader implements AutoCloseable {
             && announced.compactRevision() >= -1
             && announced.compactRevision() <= announced.revision();
     if (!sane) {
-      throw TransferFormat.damaged("invalid state " + announced);
+      throw TransferFormat.corrupt("invalid state " + announced);
     }
     state = announced;
     sink.begin(announced);
@@ -257,8 +257,8 @@ public final class TransferReader implements AutoCloseable {
     if (id != lastTable) {
       lastKey = null;
     }
-    if (id < lastTable || !ascends(key)) {
-      throw TransferFormat.damaged("rows out of order in table " + id);
+    if (id < lastTable || !isAfterLastKey(key)) {
+      throw TransferFormat.corrupt("rows out of order in table " + id);
     }
     lastTable = id;
     lastKey = key;
@@ -271,7 +271,7 @@ public final class TransferReader implements AutoCloseable {
         return table;
       }
     }
-    throw TransferFormat.damaged("unknown table " + id);
+    throw TransferFormat.corrupt("unknown table " + id);
   }
 
   private void version(byte kind, ByteBuffer in) {
@@ -284,18 +284,18 @@ public final class TransferReader implements AutoCloseable {
     byte[] key = bytes(in, keyBytes);
     byte[] payload = bytes(in, payloadBytes);
     if (key.length == 0 || version < 1 || create < 1 || create > at.main()) {
-      throw TransferFormat.damaged("version " + version + " at revision " + at.main());
+      throw TransferFormat.corrupt("version " + version + " at revision " + at.main());
     }
     if (kind == TransferFormat.PUT) {
-      change(at);
+      checkChangeOrder(at);
       sink.put(at, key, create, version, leaseId, payload);
       return;
     }
     if (lastKind != TransferFormat.SEED) {
       lastKey = null;
     }
-    if (!ascends(key) || at.main() >= announced().compactRevision()) {
-      throw TransferFormat.damaged("versions out of order below the compact revision");
+    if (!isAfterLastKey(key) || at.main() >= declaredState().compactRevision()) {
+      throw TransferFormat.corrupt("versions out of order below the compact revision");
     }
     lastKey = key;
     sink.seed(at, key, create, version, leaseId, payload);
@@ -304,15 +304,15 @@ public final class TransferReader implements AutoCloseable {
   private void tombstone(ByteBuffer in) {
     Revision at = new Revision(in.getLong(), in.getInt());
     byte[] key = bytes(in, in.getInt());
-    change(at);
+    checkChangeOrder(at);
     sink.tombstone(at, key);
   }
 
-  private void change(Revision at) {
+  private void checkChangeOrder(Revision at) {
     boolean readable =
-        at.main() >= announced().compactRevision() && at.main() <= announced().revision();
+        at.main() >= declaredState().compactRevision() && at.main() <= declaredState().revision();
     if (!readable || at.compareTo(lastRevision) <= 0) {
-      throw TransferFormat.damaged(
+      throw TransferFormat.corrupt(
           "changes out of order at revision " + at.main() + "." + at.sub());
     }
     lastRevision = at;
@@ -323,30 +323,30 @@ public final class TransferReader implements AutoCloseable {
     byte @Nullable [] announcedDigest =
         endsWithDigest ? bytes(in, TransferFormat.DIGEST_BYTES) : null;
     if (announcedRecords != records) {
-      throw TransferFormat.damaged(records + " records where " + announcedRecords + " were sent");
+      throw TransferFormat.corrupt(records + " records where " + announcedRecords + " were sent");
     }
     byte @Nullable [] computed = digest == null ? null : digest.digest();
     if (endsWithDigest && !Arrays.equals(announcedDigest, computed)) {
-      throw TransferFormat.damaged("stream digest mismatch");
+      throw TransferFormat.corrupt("stream digest mismatch");
     }
     if (in.hasRemaining()) {
-      throw TransferFormat.damaged("records after the end marker");
+      throw TransferFormat.corrupt("records after the end marker");
     }
-    sink.end(announced());
+    sink.end(declaredState());
     contentDigest = computed;
     complete = true;
-    over = true;
+    finished = true;
   }
 
-  private EngineState announced() {
+  private EngineState declaredState() {
     EngineState announced = state;
     if (announced == null) {
-      throw TransferFormat.damaged("missing initial state record");
+      throw TransferFormat.corrupt("missing initial state record");
     }
     return announced;
   }
 
-  private boolean ascends(byte[] key) {
+  private boolean isAfterLastKey(byte[] key) {
     byte[] before = lastKey;
     return before == null || Arrays.compareUnsigned(before, key) < 0;
   }

@@ -75,7 +75,7 @@ final class MooringNameResolver extends NameResolver {
         discovery = registry.discover(service, list -> context.execute(() -> update(list)));
       }
     } catch (RuntimeException e) {
-      noFirstList(e);
+      onInitialListFailed(e);
       return;
     }
     var unused =
@@ -88,7 +88,7 @@ final class MooringNameResolver extends NameResolver {
                         failure instanceof CompletionException
                             ? requireNonNullElse(failure.getCause(), failure)
                             : failure;
-                    context.execute(() -> noFirstList(cause));
+                    context.execute(() -> onInitialListFailed(cause));
                   }
                 });
   }
@@ -102,7 +102,7 @@ final class MooringNameResolver extends NameResolver {
     }
   }
 
-  private void noFirstList(Throwable cause) {
+  private void onInitialListFailed(Throwable cause) {
     if (instances == null) {
       report(unavailable("cannot resolve service " + service + ": " + cause.getMessage(), cause));
     }

@@ -82,7 +82,7 @@ final class BeanRefresh {
     for (String name : stale(event.changes).toRebind(rebinder.getBeanNames())) {
       rebinder.getErrors().remove(name); // A leftover error would keep health DOWN.
       var unused =
-          reads.knows(name)
+          reads.hasRecorded(name)
               ? reads.record(name, () -> rebinder.rebind(name))
               : rebinder.rebind(name);
     }

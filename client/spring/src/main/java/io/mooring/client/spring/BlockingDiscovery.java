@@ -28,7 +28,7 @@ final class BlockingDiscovery implements DiscoveryClient {
   @Override
   public List<ServiceInstance> getInstances(String serviceId) {
     List<ServiceInstance> inEureka = eureka == null ? List.of() : eureka.getInstances(serviceId);
-    return Ejection.filter(await(Eureka.union(services.instances(serviceId), inEureka)));
+    return Ejection.filter(await(EurekaCoexistence.union(services.instances(serviceId), inEureka)));
   }
 
   @Override
@@ -42,6 +42,6 @@ final class BlockingDiscovery implements DiscoveryClient {
 
   @Override
   public int getOrder() {
-    return eureka == null ? DEFAULT_ORDER : Eureka.UNION_ORDER;
+    return eureka == null ? DEFAULT_ORDER : EurekaCoexistence.UNION_ORDER;
   }
 }

@@ -28,7 +28,7 @@ import org.springframework.context.annotation.Configuration;
 @ConditionalOnBean(ConfigReader.Imported.class)
 final class ConfigAutoConfiguration {
 
-  private static final String STARTERS_CLIENT = "mooringClient";
+  private static final String STARTER_CLIENT_BEAN = "mooringClient";
 
   /**
    * Holds the client used for reloads, which must have the same connection settings as the import.
@@ -50,11 +50,11 @@ final class ConfigAutoConfiguration {
   @Bean
   Connection mooringConfigConnection(
       ConfigurableListableBeanFactory beans, ConfigReader.Imported imported) {
-    if (beans.containsBeanDefinition(STARTERS_CLIENT)
+    if (beans.containsBeanDefinition(STARTER_CLIENT_BEAN)
         && MooringAutoConfiguration.class
             .getName()
-            .equals(beans.getBeanDefinition(STARTERS_CLIENT).getFactoryBeanName())) {
-      return new Connection(beans.getBean(STARTERS_CLIENT, MooringClient.class), true);
+            .equals(beans.getBeanDefinition(STARTER_CLIENT_BEAN).getFactoryBeanName())) {
+      return new Connection(beans.getBean(STARTER_CLIENT_BEAN, MooringClient.class), true);
     }
     return new Connection(imported.settings().properties().newClient(), false);
   }
@@ -128,7 +128,7 @@ final class ConfigAutoConfiguration {
             Map.of(
                 "directories", List.copyOf(imported.directories()),
                 "revision", status.revision(),
-                "refused", status.refused()));
+                "refused", status.rejected()));
       };
     }
   }
@@ -139,7 +139,7 @@ final class ConfigAutoConfiguration {
     @Bean
     MeterBinder mooringConfigMetrics(ConfigReload reload) {
       return registry ->
-          Gauge.builder("mooring.config.refused", () -> reload.status().refused().size())
+          Gauge.builder("mooring.config.refused", () -> reload.status().rejected().size())
               .description(
                   "Configuration changes in Mooring that the application rejected and has not"
                       + " applied")

@@ -98,7 +98,7 @@ final class ConfigDocuments {
   /**
    * Returns one property source for each part of a multi-document file.
    *
-   * @throws ConfigRefusal if the document cannot be parsed
+   * @throws ConfigRejection if the document cannot be parsed
    */
   static List<PropertySource<?>> parse(KeyValue document) {
     if (!document.value().isText()) {
@@ -199,8 +199,8 @@ final class ConfigDocuments {
    * Creates a parse error. Values may be secret, so the error neither quotes the document nor has a
    * cause that might.
    */
-  private static ConfigRefusal malformed(KeyValue document, String why) {
-    return new ConfigRefusal("cannot parse document " + document.key() + why);
+  private static ConfigRejection malformed(KeyValue document, String why) {
+    return new ConfigRejection("cannot parse document " + document.key() + why);
   }
 
   private static Resource resource(String key, byte[] content) {

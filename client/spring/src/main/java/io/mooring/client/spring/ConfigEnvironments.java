@@ -31,7 +31,8 @@ final class ConfigEnvironments {
       "com.ulisesbocchio.jasyptspringboot.EncryptablePropertySourceConverter";
 
   /** Boot moves these sources to the end, in this order, after the post-processors have run. */
-  private static final List<String> LAST = List.of("applicationInfo", "defaultProperties");
+  private static final List<String> TRAILING_SOURCES =
+      List.of("applicationInfo", "defaultProperties");
 
   /**
    * The result of running the post-processors.
@@ -68,7 +69,7 @@ final class ConfigEnvironments {
   /**
    * Returns an unrefreshed scratch context that shares the application's beans but not its events.
    */
-  static GenericApplicationContext beside(ConfigurableApplicationContext context) {
+  static GenericApplicationContext newScratchContext(ConfigurableApplicationContext context) {
     GenericApplicationContext scratch = new GenericApplicationContext();
     scratch.setClassLoader(context.getClassLoader());
     scratch.getDefaultListableBeanFactory().setParentBeanFactory(context.getBeanFactory());
@@ -87,12 +88,12 @@ final class ConfigEnvironments {
     Set<String> initialNames = namesOf(sources);
 
     sources.addLast(ConfigImport.using(reader));
-    try (GenericApplicationContext scratch = beside(context)) {
+    try (GenericApplicationContext scratch = newScratchContext(context)) {
       scratch.refresh();
       new PostProcessors(scratch, environment).run(application);
     }
     sources.remove(ConfigImport.READER);
-    for (String name : LAST) {
+    for (String name : TRAILING_SOURCES) {
       PropertySource<?> source = sources.get(name);
       if (source != null) {
         sources.addLast(source);
@@ -149,9 +150,9 @@ final class ConfigEnvironments {
   static void switchOver(
       MutablePropertySources sources, List<PropertySource<?>> from, List<PropertySource<?>> to) {
     // Without this overlay, a concurrent reader could miss a property that moves between sources.
-    PropertySource<?> cover = new Cover(to);
-    sources.addFirst(cover);
-    String previous = cover.getName();
+    PropertySource<?> overlay = new OverlaySource(to);
+    sources.addFirst(overlay);
+    String previous = overlay.getName();
     for (PropertySource<?> source : to) {
       put(sources, previous, source);
       previous = source.getName();
@@ -160,7 +161,7 @@ final class ConfigEnvironments {
     gone.removeAll(namesOf(to));
     gone.forEach(sources::remove);
     PropertyReads.keepFirst(sources);
-    sources.remove(cover.getName());
+    sources.remove(overlay.getName());
   }
 
   private static void put(
@@ -184,8 +185,8 @@ final class ConfigEnvironments {
    * An overlay that serves the properties of all the new sources while they are installed one by
    * one.
    */
-  private static final class Cover extends PropertySource<List<PropertySource<?>>> {
-    Cover(List<PropertySource<?>> sources) {
+  private static final class OverlaySource extends PropertySource<List<PropertySource<?>>> {
+    OverlaySource(List<PropertySource<?>> sources) {
       super("mooring-switch-over", new ArrayList<>(sources));
       source.removeIf(ConfigurationPropertySources::isAttachedConfigurationPropertySource);
     }

@@ -79,7 +79,7 @@ record ConfigLayout(
     Comparator<String> order =
         Comparator.<String>comparingInt(this::profileRank)
             .thenComparing(this::sortName)
-            .thenComparing(this::hasApplicationsName)
+            .thenComparing(this::isNamedAfterApplication)
             .thenComparingInt(ConfigDocuments::formatRank);
     return keys.stream()
         .filter(found -> profileRank(found.key().toString()) >= 0)
@@ -101,7 +101,7 @@ record ConfigLayout(
     String ownPath = root + ownName + "/";
     List<KeyValue> own = directories.getOrDefault(ownPath, List.of());
     if (!importsDefault
-        || own.stream().noneMatch(found -> hasApplicationsName(found.key().toString()))) {
+        || own.stream().noneMatch(found -> isNamedAfterApplication(found.key().toString()))) {
       return directories;
     }
     List<KeyValue> shared = new ArrayList<>();
@@ -137,7 +137,7 @@ record ConfigLayout(
    */
   private String sortName(String key) {
     String name = StringUtils.stripFilenameExtension(key) + ".";
-    if (!hasApplicationsName(key)) {
+    if (!isNamedAfterApplication(key)) {
       return name;
     }
     String profile = profileOf(key);
@@ -152,15 +152,15 @@ record ConfigLayout(
    * Returns whether a document is named after the application or its directory, ignoring any
    * profile suffix.
    */
-  private boolean hasApplicationsName(String key) {
-    String name = fileNameOf(key);
+  private boolean isNamedAfterApplication(String key) {
+    String name = baseNameOf(key);
     return name != null
         && !name.equals(SHARED)
         && (name.equals(ownName) || name.equals(directoryNameOf(key)));
   }
 
   private @Nullable String profileOf(String key) {
-    String name = fileNameOf(key);
+    String name = baseNameOf(key);
     String stem = stemOf(key);
     return name == null || name.equals(stem) ? null : stem.substring(name.length() + 1);
   }
@@ -169,7 +169,7 @@ record ConfigLayout(
    * Returns the longest known base name that matches the document, with or without a profile
    * suffix, or null if there is none.
    */
-  private @Nullable String fileNameOf(String key) {
+  private @Nullable String baseNameOf(String key) {
     if (!ConfigDocuments.isDocument(key)) {
       return null;
     }
@@ -196,7 +196,7 @@ record ConfigLayout(
             .filter(ConfigDocuments::isDocument)
             .toList();
     return documents.stream()
-        .filter(key -> fileNameOf(key) == null)
+        .filter(key -> baseNameOf(key) == null)
         .filter(key -> documents.stream().anyMatch(it -> stemOf(key).startsWith(stemOf(it) + "-")))
         .toList();
   }

@@ -62,10 +62,10 @@ final class ConfigReader implements ConfigImport.Reader {
       try {
         ConfigSnapshot read = ConfigSnapshot.read(client.blocking(), layout, paths, snapshot);
         report(read, layout, properties, request.log());
-        snapshot = snapshot.and(read);
+        snapshot = snapshot.merge(read);
       } catch (MooringException e) {
         boolean denied = e.reason() == Reason.PERMISSION_DENIED;
-        fail(e, denied ? forbidden(client.blocking(), paths) : paths, properties, request);
+        fail(e, denied ? findDeniedPaths(client.blocking(), paths) : paths, properties, request);
       }
     }
     return snapshot.select(layout, request.name());
@@ -90,7 +90,7 @@ final class ConfigReader implements ConfigImport.Reader {
       ConfigSnapshot read, ConfigLayout layout, MooringProperties properties, Log log) {
     for (ConfigSnapshot.Malformed document : read.malformed()) {
       if (document.lastGood() == null) {
-        throw new ConfigRefusal(document.reason() + ", and it has no valid earlier version");
+        throw new ConfigRejection(document.reason() + ", and it has no valid earlier version");
       }
       log.warn("Invalid configuration in Mooring: " + document);
     }
@@ -101,14 +101,14 @@ final class ConfigReader implements ConfigImport.Reader {
               contents.add(path + " " + summary(path, keys));
               for (String key : layout.misleadingNames(keys)) {
                 log.warn(
-                    ConfigRefusal.printable(key)
+                    ConfigRejection.printable(key)
                         + " applies to all profiles. To target one profile, name the document"
                         + " application-PROFILE, or use the application or directory name in place"
                         + " of \"application\"");
               }
             });
     log.info(
-        ConfigRefusal.printable(
+        ConfigRejection.printable(
             "Imported configuration from Mooring at %s, revision %s: %s"
                 .formatted(properties.endpoints(), read.revision(), String.join(", ", contents))));
   }
@@ -132,7 +132,7 @@ final class ConfigReader implements ConfigImport.Reader {
    * Finds the denied paths by reading each one separately, because a rejected transaction does not
    * say which read was denied.
    */
-  private static List<String> forbidden(BlockingClient store, List<String> paths) {
+  private static List<String> findDeniedPaths(BlockingClient store, List<String> paths) {
     List<String> forbidden = new ArrayList<>();
     for (String path : paths) {
       try {
@@ -157,7 +157,7 @@ final class ConfigReader implements ConfigImport.Reader {
             + Diagnosis.of(error, properties, "read " + String.join(" and ", paths));
     if (request.optional()) {
       request.log().warn(problem + ". Starting without it because the import is optional");
-    } else if (Diagnosis.isAway(error, properties)) {
+    } else if (Diagnosis.isUnavailable(error, properties)) {
       throw new IllegalStateException(
           problem + ". To start without Mooring, import optional:mooring:", error);
     } else {

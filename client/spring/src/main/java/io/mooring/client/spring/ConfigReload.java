@@ -28,10 +28,10 @@ final class ConfigReload implements SmartInitializingSingleton {
    *
    * @param revision the revision of the keys in effect; 0 if an optional import has not read
    *     anything yet
-   * @param refused the reasons why the configuration differs from what is stored in Mooring; empty
+   * @param rejected the reasons why the configuration differs from what is stored in Mooring; empty
    *     if they match
    */
-  record Status(long revision, List<String> refused) {}
+  record Status(long revision, List<String> rejected) {}
 
   private final ConfigurableApplicationContext context;
   private final MooringClient client;
@@ -64,13 +64,13 @@ final class ConfigReload implements SmartInitializingSingleton {
   /** Checks the import settings again, because beans can also add property sources. */
   @Override
   public void afterSingletonsInstantiated() {
-    imported.settings().requireFinalIn(context.getEnvironment());
+    imported.settings().requireSameIn(context.getEnvironment());
     switcher.prepare();
     try {
       // Run the post-processors now. If a file were deleted before the first reload, we would not
       // know that its source is removable.
       var unused = processed();
-    } catch (ConfigRefusal e) {
+    } catch (ConfigRejection e) {
       LOG.log(Level.DEBUG, "Cannot prepare for configuration reloads yet: " + e.reason());
     }
   }
@@ -83,7 +83,7 @@ final class ConfigReload implements SmartInitializingSingleton {
    * Applies any changes made in Mooring, or reports why they were rejected.
    *
    * @throws MooringException if the keys cannot be read
-   * @throws ConfigRefusal if the change is rejected and the current configuration is kept
+   * @throws ConfigRejection if the change is rejected and the current configuration is kept
    */
   synchronized void update() {
     ConfigSnapshot next = read();
@@ -100,7 +100,7 @@ final class ConfigReload implements SmartInitializingSingleton {
    * properties.
    *
    * @return the names of the changed properties
-   * @throws ConfigRefusal if the change is rejected and the current configuration is kept
+   * @throws ConfigRejection if the change is rejected and the current configuration is kept
    */
   synchronized Set<String> refresh() {
     ConfigSnapshot next;
@@ -128,17 +128,18 @@ final class ConfigReload implements SmartInitializingSingleton {
     try {
       names = switchTo(next, refreshAll);
     } catch (RuntimeException e) {
-      ConfigRefusal refusal =
-          new ConfigRefusal(
-              what + " was rejected: " + ConfigRefusal.reasonOf(e),
-              e instanceof ConfigRefusal cause && cause.isRetryable());
-      List<String> refused = new ArrayList<>(malformedIn(next));
-      refused.add(refusal.reason());
-      report(refused);
-      throw refusal;
+      ConfigRejection rejection =
+          new ConfigRejection(
+              what + " was rejected: " + ConfigRejection.reasonOf(e),
+              e instanceof ConfigRejection cause && cause.isRetryable());
+      List<String> rejected = new ArrayList<>(malformedIn(next));
+      rejected.add(rejection.reason());
+      report(rejected);
+      throw rejection;
     }
     LOG.log(
-        Level.INFO, ConfigRefusal.printable("Applied " + what + ". Changed properties: " + names));
+        Level.INFO,
+        ConfigRejection.printable("Applied " + what + ". Changed properties: " + names));
     accept(next);
     return names;
   }
@@ -152,8 +153,8 @@ final class ConfigReload implements SmartInitializingSingleton {
     List<PropertySource<?>> after = ConfigEnvironments.updated(context, earlier, later);
     ConfigurableEnvironment candidate = ConfigEnvironments.of(after);
     candidate.setActiveProfiles(context.getEnvironment().getActiveProfiles());
-    imported.settings().requireFinalIn(candidate);
-    ConfigTrial.check(context, candidate);
+    imported.settings().requireSameIn(candidate);
+    ConfigValidator.check(context, candidate);
 
     PropertyChanges properties = PropertyChanges.between(before, earlier, after, later);
     ConfigSwitch.Change change = new ConfigSwitch.Change(before, after, properties, refreshAll);
@@ -183,7 +184,7 @@ final class ConfigReload implements SmartInitializingSingleton {
           context, request -> snapshot.select(imported.layout(), request.name()));
     } catch (RuntimeException e) {
       // Another import, such as Vault, may be temporarily unavailable.
-      throw new ConfigRefusal(ConfigRefusal.reasonOf(e), /* retryable= */ true);
+      throw new ConfigRejection(ConfigRejection.reasonOf(e), /* retryable= */ true);
     }
   }
 
@@ -192,17 +193,17 @@ final class ConfigReload implements SmartInitializingSingleton {
     report(malformedIn(next));
   }
 
-  private void report(List<String> refused) {
-    List<String> known = status.refused();
-    for (String reason : refused) {
+  private void report(List<String> rejected) {
+    List<String> known = status.rejected();
+    for (String reason : rejected) {
       if (!known.contains(reason)) {
         LOG.log(Level.WARNING, "Keeping the last good configuration: " + reason);
       }
     }
-    if (refused.isEmpty() && !known.isEmpty()) {
+    if (rejected.isEmpty() && !known.isEmpty()) {
       LOG.log(Level.INFO, "The configuration is in sync with Mooring again");
     }
-    status = new Status(applied.revision(), List.copyOf(refused));
+    status = new Status(applied.revision(), List.copyOf(rejected));
   }
 
   private static List<String> malformedIn(ConfigSnapshot snapshot) {

@@ -27,10 +27,10 @@ record ConfigSettings(boolean enabled, MooringProperties properties, String name
   }
 
   /**
-   * Throws {@link ConfigRefusal} if the rest of the application would see different settings in
+   * Throws {@link ConfigRejection} if the rest of the application would see different settings in
    * this environment than the import used.
    */
-  void requireFinalIn(Environment environment) {
+  void requireSameIn(Environment environment) {
     ConfigSettings last = of(Binder.get(environment));
     if (!enabled && !last.enabled) {
       return;
@@ -45,7 +45,7 @@ record ConfigSettings(boolean enabled, MooringProperties properties, String name
               }
             });
     if (!different.isEmpty()) {
-      throw new ConfigRefusal(
+      throw new ConfigRejection(
           "the config import used a different value for "
               + String.join(" and ", different)
               + " than the application does. Set it in the application's configuration files, on"

@@ -30,7 +30,7 @@ record ConfigSnapshot(
   static final ConfigSnapshot EMPTY = new ConfigSnapshot(0, Map.of(), List.of());
 
   /** Maximum number of versions of a document to search for a valid one. */
-  private static final int VERSIONS = 20;
+  private static final int MAX_HISTORY_VERSIONS = 20;
 
   /** A document that cannot be parsed: the reason, and the version used instead, if any. */
   record Malformed(String reason, @Nullable KeyValue lastGood) {
@@ -63,7 +63,7 @@ record ConfigSnapshot(
         (path, get) -> {
           List<KeyValue> usable = new ArrayList<>();
           for (KeyValue found : layout.select(result.result(get).keyValues())) {
-            String fault = faultOf(found);
+            String fault = parseErrorOf(found);
             KeyValue version = fault == null ? found : lastGood(store, found.key(), previous);
             if (fault != null) {
               malformed.add(new Malformed(fault, version));
@@ -77,13 +77,13 @@ record ConfigSnapshot(
     return new ConfigSnapshot(result.revision(), directories, malformed);
   }
 
-  private static @Nullable String faultOf(KeyValue found) {
+  private static @Nullable String parseErrorOf(KeyValue found) {
     try {
       if (ConfigDocuments.isDocument(found.key().toString())) {
         var unused = ConfigDocuments.parse(found);
       }
       return null;
-    } catch (ConfigRefusal fault) {
+    } catch (ConfigRejection fault) {
       return fault.reason();
     }
   }
@@ -94,14 +94,14 @@ record ConfigSnapshot(
    */
   private static @Nullable KeyValue lastGood(
       BlockingClient store, Bytes key, ConfigSnapshot previous) {
-    return Stream.concat(store.history(key, VERSIONS).stream(), previous.keys())
-        .filter(version -> version.key().equals(key) && faultOf(version) == null)
+    return Stream.concat(store.history(key, MAX_HISTORY_VERSIONS).stream(), previous.keys())
+        .filter(version -> version.key().equals(key) && parseErrorOf(version) == null)
         .findFirst()
         .orElse(null);
   }
 
   /** Merges the directories of two snapshots. The result has the older revision. */
-  ConfigSnapshot and(ConfigSnapshot later) {
+  ConfigSnapshot merge(ConfigSnapshot later) {
     Map<String, List<KeyValue>> both = new LinkedHashMap<>(directories);
     both.putAll(later.directories);
     return new ConfigSnapshot(

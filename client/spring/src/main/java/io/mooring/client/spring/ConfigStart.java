@@ -77,7 +77,7 @@ final class ConfigStart implements ApplicationListener<SpringApplicationEvent>, 
     if (settings == null) {
       return;
     }
-    settings.requireFinalIn(context.getEnvironment());
+    settings.requireSameIn(context.getEnvironment());
     if (settings.enabled()) {
       context.getBeanFactory().registerSingleton("mooringImported", start.reader.imported());
       context.getBeanFactory().registerSingleton("mooringEnvironments", start.environments);

@@ -15,11 +15,11 @@ import org.springframework.core.env.PropertySource;
 /**
  * Switches the running application to new property sources, and rolls back if they cause a failure.
  *
- * <p>A {@link ConfigTrial} cannot predict that a {@code @RefreshScope} bean's own code will reject
- * a value. By then Spring has destroyed the old bean, and a request thread may be the first to
- * create the new one. That thread performs the rollback itself and retries, so the request does not
- * fail. It cannot wait for the switching thread to roll back, because that thread may be waiting
- * for the request to leave the bean.
+ * <p>A {@link ConfigValidator} cannot predict that a {@code @RefreshScope} bean's own code will
+ * reject a value. By then Spring has destroyed the old bean, and a request thread may be the first
+ * to create the new one. That thread performs the rollback itself and retries, so the request does
+ * not fail. It cannot wait for the switching thread to roll back, because that thread may be
+ * waiting for the request to leave the bean.
  */
 final class ConfigSwitch {
 
@@ -149,7 +149,7 @@ final class ConfigSwitch {
     } catch (RuntimeException e) {
       LOG.log(
           Level.WARNING,
-          "Still failing after rolling back the configuration: " + ConfigRefusal.reasonOf(e));
+          "Still failing after rolling back the configuration: " + ConfigRejection.reasonOf(e));
     }
   }
 

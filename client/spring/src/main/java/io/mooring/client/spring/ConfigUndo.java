@@ -57,7 +57,8 @@ final class ConfigUndo {
       try {
         step.run();
       } catch (RuntimeException e) {
-        LOG.log(Level.WARNING, "Cannot roll back a property: it " + ConfigRefusal.fault(e));
+        LOG.log(
+            Level.WARNING, "Cannot roll back a property: it " + ConfigRejection.describeProblem(e));
       }
     }
   }
@@ -118,7 +119,10 @@ final class ConfigUndo {
       // A getter may throw while its property is unset. That must not block the change.
       LOG.log(
           Level.DEBUG,
-          "Cannot save " + property.name + " for rollback: it " + ConfigRefusal.fault(e));
+          "Cannot save "
+              + property.name
+              + " for rollback: it "
+              + ConfigRejection.describeProblem(e));
     }
   }
 

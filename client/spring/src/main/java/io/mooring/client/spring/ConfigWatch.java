@@ -33,7 +33,7 @@ final class ConfigWatch implements SmartLifecycle {
   /** Boot finds the application's files through the thread's context class loader. */
   private final @Nullable ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
 
-  private volatile @Nullable Following following;
+  private volatile @Nullable ActiveWatches active;
 
   ConfigWatch(MooringClient client, ConfigReader.Imported imported, ConfigReload reload) {
     this.client = client;
@@ -43,15 +43,15 @@ final class ConfigWatch implements SmartLifecycle {
 
   @Override
   public void start() {
-    Following started = new Following();
-    following = started;
+    ActiveWatches started = new ActiveWatches();
+    active = started;
     imported.directories().forEach(started::watch);
   }
 
   @Override
   public void stop() {
-    Following stopped = following;
-    following = null;
+    ActiveWatches stopped = active;
+    active = null;
     if (stopped != null) {
       stopped.close();
     }
@@ -59,14 +59,14 @@ final class ConfigWatch implements SmartLifecycle {
 
   @Override
   public boolean isRunning() {
-    return following != null;
+    return active != null;
   }
 
   /**
    * The state between one start and stop: the watches, and the thread that applies changes to the
    * application.
    */
-  private final class Following {
+  private final class ActiveWatches {
     private final ScheduledExecutorService thread = Threads.scheduler("mooring-config");
     private final Map<String, Watcher> watchers = new HashMap<>();
     private final AtomicBoolean due = new AtomicBoolean();
@@ -117,14 +117,14 @@ final class ConfigWatch implements SmartLifecycle {
       } catch (MooringException e) {
         retry(e, this::updateSoon);
       } catch (RuntimeException e) {
-        LOG.log(Level.WARNING, "Cannot reload the configuration: " + ConfigRefusal.reasonOf(e));
+        LOG.log(Level.WARNING, "Cannot reload the configuration: " + ConfigRejection.reasonOf(e));
       }
     }
 
     private void update(int retryS) {
       try {
         reload.update();
-      } catch (ConfigRefusal reported) {
+      } catch (ConfigRejection reported) {
         // A non-retryable rejection stands until a key changes.
         if (reported.isRetryable()) {
           Runnable again = () -> run(Math.min(2 * retryS, MAX_RETRY_S));

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 /** Explains why a call to Mooring failed, and which starter property to change. */
 final class Diagnosis {
 
-  private static final String AWAY = "Mooring is unavailable";
+  private static final String UNAVAILABLE_MESSAGE = "Mooring is unavailable";
 
   private Diagnosis() {}
 
@@ -19,9 +19,9 @@ final class Diagnosis {
    */
   static String of(MooringException error, MooringProperties settings, String access) {
     return switch (error.reason()) {
-      case PERMISSION_DENIED -> denial(settings, access);
-      case UNAUTHENTICATED -> login(settings);
-      case UNAVAILABLE, OUTCOME_UNKNOWN -> connection(error, settings);
+      case PERMISSION_DENIED -> explainPermissionDenied(settings, access);
+      case UNAUTHENTICATED -> explainAuthenticationFailure(settings);
+      case UNAVAILABLE, OUTCOME_UNKNOWN -> explainConnectionFailure(error, settings);
       default -> messageOf(error);
     };
   }
@@ -30,11 +30,11 @@ final class Diagnosis {
    * Returns whether the error means that no member is responding, in which case the same settings
    * may work later.
    */
-  static boolean isAway(MooringException error, MooringProperties settings) {
-    return of(error, settings, "").startsWith(AWAY);
+  static boolean isUnavailable(MooringException error, MooringProperties settings) {
+    return of(error, settings, "").startsWith(UNAVAILABLE_MESSAGE);
   }
 
-  private static String denial(MooringProperties settings, String access) {
+  private static String explainPermissionDenied(MooringProperties settings, String access) {
     String user =
         settings.username() == null
             ? "the user named in the client certificate"
@@ -43,7 +43,7 @@ final class Diagnosis {
         + ". Grant it with `mooring role grant-permission`";
   }
 
-  private static String login(MooringProperties settings) {
+  private static String explainAuthenticationFailure(MooringProperties settings) {
     if (settings.username() == null) {
       return "authentication is enabled in Mooring. Set mooring.username and mooring.password";
     }
@@ -61,7 +61,8 @@ final class Diagnosis {
    * Diagnoses a connection failure from its message, because the client reports the same reason for
    * all of these cases.
    */
-  private static String connection(MooringException error, MooringProperties settings) {
+  private static String explainConnectionFailure(
+      MooringException error, MooringProperties settings) {
     String message = messageOf(error);
     String detail = " (" + message + "). ";
     boolean closed = mentions(message, "connection was closed", "connection reset", "broken pipe");
@@ -100,7 +101,9 @@ final class Diagnosis {
     if (mentions(message, "TLS failed")) {
       return "the TLS handshake failed" + detail + "Check mooring.tls.*";
     }
-    return AWAY + detail + "Check mooring.endpoints, and that the members are running";
+    return UNAVAILABLE_MESSAGE
+        + detail
+        + "Check mooring.endpoints, and that the members are running";
   }
 
   /** An endpoint without a scheme uses TLS if a PEM file is configured. */

@@ -53,19 +53,19 @@ final class HealthCheckPath {
 
   private String resolve(String given, String root, String servletPath) {
     String basePath = path("management.endpoints.web.base-path", ACTUATOR);
-    boolean hasOwnBasePath = basePath.startsWith(ACTUATOR + "/") && isBelow(given, basePath);
-    if (isBelow(given, ACTUATOR) && !isBelow(root, ACTUATOR) && !hasOwnBasePath) {
+    boolean hasOwnBasePath = basePath.startsWith(ACTUATOR + "/") && isUnder(given, basePath);
+    if (isUnder(given, ACTUATOR) && !isUnder(root, ACTUATOR) && !hasOwnBasePath) {
       return root + servletPath + basePath + mapHealth(given.substring(ACTUATOR.length()));
     }
-    if (!root.isEmpty() && isBelow(given, root)) {
+    if (!root.isEmpty() && isUnder(given, root)) {
       return given; // The path already includes the root.
     }
-    boolean ofActuator = !basePath.isEmpty() && isBelow(given, basePath);
+    boolean ofActuator = !basePath.isEmpty() && isUnder(given, basePath);
     return root + (ofActuator ? servletPath : "") + given;
   }
 
   private String mapHealth(String endpoint) {
-    return isBelow(endpoint, HEALTH)
+    return isUnder(endpoint, HEALTH)
         ? path("management.endpoints.web.path-mapping.health", HEALTH)
             + endpoint.substring(HEALTH.length())
         : endpoint;
@@ -80,7 +80,7 @@ final class HealthCheckPath {
     return StringUtils.trimTrailingCharacter(value.startsWith("/") ? value : "/" + value, '/');
   }
 
-  private static boolean isBelow(String path, String directory) {
+  private static boolean isUnder(String path, String directory) {
     return (path + "/").startsWith(directory + "/");
   }
 

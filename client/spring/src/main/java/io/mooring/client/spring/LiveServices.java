@@ -25,7 +25,7 @@ final class LiveServices implements AutoCloseable {
    * The cache size at which services without instances are evicted. A gateway may take arbitrary
    * service names from request URLs.
    */
-  private static final int MANY = 1000;
+  private static final int EVICTION_THRESHOLD = 1000;
 
   private final Registry registry;
   private final Runnable onChange;
@@ -87,8 +87,8 @@ final class LiveServices implements AutoCloseable {
 
   private static boolean isDenied(@Nullable Throwable failure) {
     return failure != null
-        && failure.getCause() instanceof MooringException refusal
-        && refusal.reason() == MooringException.Reason.PERMISSION_DENIED;
+        && failure.getCause() instanceof MooringException rejection
+        && rejection.reason() == MooringException.Reason.PERMISSION_DENIED;
   }
 
   private Service service(String name) {
@@ -96,7 +96,7 @@ final class LiveServices implements AutoCloseable {
     if (service != null) {
       return service;
     }
-    if (services.size() >= MANY) {
+    if (services.size() >= EVICTION_THRESHOLD) {
       services.values().stream().filter(Service::isUnused).forEach(Service::close);
     }
     return services.computeIfAbsent(name, Service::new);

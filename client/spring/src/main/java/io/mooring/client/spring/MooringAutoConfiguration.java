@@ -52,19 +52,19 @@ public final class MooringAutoConfiguration {
   @ConditionalOnDiscoveryEnabled
   static class DiscoveryConfiguration {
     @Bean
-    Heartbeats mooringHeartbeats(ApplicationContext context) {
-      return new Heartbeats(context);
+    HeartbeatPublisher mooringHeartbeats(ApplicationContext context) {
+      return new HeartbeatPublisher(context);
     }
 
     @Bean
-    LiveServices mooringServices(MooringClient client, Heartbeats heartbeats) {
+    LiveServices mooringServices(MooringClient client, HeartbeatPublisher heartbeats) {
       return new LiveServices(client, heartbeats::changed);
     }
 
     @Bean
     @ConditionalOnProperty(name = "spring.cloud.discovery.blocking.enabled", matchIfMissing = true)
     DiscoveryClient mooringDiscoveryClient(LiveServices services, ApplicationContext context) {
-      return new BlockingDiscovery(services, Eureka.discoveryClient(context));
+      return new BlockingDiscovery(services, EurekaCoexistence.discoveryClient(context));
     }
 
     /**
@@ -88,7 +88,7 @@ public final class MooringAutoConfiguration {
     @Bean
     ReactiveDiscoveryClient mooringReactiveDiscoveryClient(
         LiveServices services, ApplicationContext context) {
-      return new ReactiveDiscovery(services, Eureka.reactiveDiscoveryClient(context));
+      return new ReactiveDiscovery(services, EurekaCoexistence.reactiveDiscoveryClient(context));
     }
   }
 
@@ -148,7 +148,7 @@ public final class MooringAutoConfiguration {
         OwnRegistration own, MooringServiceRegistry registry) {
       return change -> {
         if (own.rebind()) {
-          registry.offerUpdate(own);
+          registry.updateAsync(own);
         }
       };
     }
@@ -180,7 +180,7 @@ public final class MooringAutoConfiguration {
     @Bean
     @ConditionalOnClass(name = "org.springframework.boot.actuate.endpoint.annotation.Endpoint")
     static BeanPostProcessor mooringServiceRegistryEndpoint(ApplicationContext context) {
-      return new Eureka.SharedEndpoint(context);
+      return new EurekaCoexistence.SharedEndpoint(context);
     }
   }
 }

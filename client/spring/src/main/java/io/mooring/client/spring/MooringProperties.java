@@ -3,7 +3,7 @@ package io.mooring.client.spring;
 import io.mooring.client.ClientBuilder;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Tls;
-import io.mooring.client.internal.ControlValue;
+import io.mooring.client.internal.OverrideValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -105,8 +105,8 @@ record MooringProperties(
      */
     Instance {
       String effective = weight != null ? weight.toString() : metadata.get("weight");
-      if (enabled && effective != null && ControlValue.parseWeight(effective) == 0) {
-        throw new ConfigRefusal("mooring.registration.weight must be an integer of at least 1");
+      if (enabled && effective != null && OverrideValue.parseWeight(effective) == 0) {
+        throw new ConfigRejection("mooring.registration.weight must be an integer of at least 1");
       }
     }
   }

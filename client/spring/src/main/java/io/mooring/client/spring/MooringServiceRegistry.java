@@ -78,7 +78,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
       entry.followsReadiness = registration instanceof OwnRegistration;
     }
     if (!properties.registration().failFast()) {
-      keepTrying(entry, whenStored);
+      registerWithRetry(entry, whenStored);
       return;
     }
     try {
@@ -100,7 +100,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
   }
 
   /** Asynchronously updates the application's own instance, if it is registered. */
-  synchronized void offerUpdate(OwnRegistration own) {
+  synchronized void updateAsync(OwnRegistration own) {
     Entry entry =
         entries.values().stream().filter(it -> it.followsReadiness).findFirst().orElse(null);
     if (entry == null) {
@@ -147,7 +147,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
    * Sets the status asynchronously. Does nothing if the instance is not registered or Mooring has
    * no such status.
    */
-  synchronized void offerStatus(Registration registration, String status) {
+  synchronized void setStatusAsync(Registration registration, String status) {
     Entry entry = entries.get(key(registration));
     Status wanted = STATUSES.get(status.toUpperCase(Locale.ROOT));
     if (entry != null && wanted != null) {
@@ -194,7 +194,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
             keys.stream().map(this::remove).toArray(CompletableFuture<?>[]::new)));
   }
 
-  private void keepTrying(Entry entry, Runnable whenStored) {
+  private void registerWithRetry(Entry entry, Runnable whenStored) {
     var unused =
         store(entry)
             .whenCompleteAsync(
@@ -207,7 +207,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
                     LOG.log(Level.WARNING, "Cannot register in Mooring yet: " + cause);
                     var unusedRetry =
                         retries.schedule(
-                            () -> keepTrying(entry, whenStored), RETRY_S, TimeUnit.SECONDS);
+                            () -> registerWithRetry(entry, whenStored), RETRY_S, TimeUnit.SECONDS);
                     return;
                   }
                   try {
@@ -231,7 +231,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
             .formatted(
                 NamespaceKeys.prefix(keys.serving(), service),
                 NamespaceKeys.prefix(keys.standby(), service),
-                NamespaceKeys.prefix(keys.control(), service));
+                NamespaceKeys.prefix(keys.overrides(), service));
     return Diagnosis.of(error, properties, access);
   }
 
@@ -250,7 +250,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
       return entry.stored.update(instance).exceptionallyCompose(e -> reopenIfClosed(entry, e));
     }
     entry.registering = registry.register(instance);
-    return entry.registering.thenAccept(stored -> adopt(entry, stored, instance.status()));
+    return entry.registering.thenAccept(stored -> onRegistered(entry, stored, instance.status()));
   }
 
   /**
@@ -265,7 +265,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     return CompletableFuture.failedFuture(failure);
   }
 
-  private synchronized void adopt(
+  private synchronized void onRegistered(
       Entry entry, io.mooring.client.Registration stored, Status written) {
     if (!isCurrent(entry)) {
       var unused = stored.deregister();

@@ -26,7 +26,7 @@ import org.springframework.util.function.SingletonSupplier;
  */
 final class OwnRegistration implements Registration {
   /** The properties at startup, which fix the instance's identity and address. */
-  private final MooringProperties.Instance given;
+  private final MooringProperties.Instance startupProperties;
 
   private final Environment environment;
   private final HealthCheckPath checkPath;
@@ -42,12 +42,13 @@ final class OwnRegistration implements Registration {
       @Nullable String healthCheck,
       Duration healthCheckInterval) {}
 
-  OwnRegistration(MooringProperties.Instance given, ApplicationContext context, InetUtils network) {
-    this.given = given;
+  OwnRegistration(
+      MooringProperties.Instance startupProperties, ApplicationContext context, InetUtils network) {
+    this.startupProperties = startupProperties;
     environment = context.getEnvironment();
     checkPath = new HealthCheckPath(context);
     host = SingletonSupplier.of(() -> bracketed(findHost(network)))::obtain;
-    details = detailsOf(given);
+    details = detailsOf(startupProperties);
     metadata = new ConcurrentHashMap<>(details.metadata);
   }
 
@@ -77,7 +78,7 @@ final class OwnRegistration implements Registration {
   private Details detailsOf(MooringProperties.Instance properties) {
     Map<String, String> all = new HashMap<>(properties.metadata());
     Optional.ofNullable(properties.weight()).ifPresent(it -> all.put("weight", it.toString()));
-    Optional.ofNullable(either(properties.zone(), "spring.cloud.loadbalancer.zone"))
+    Optional.ofNullable(valueOrProperty(properties.zone(), "spring.cloud.loadbalancer.zone"))
         .ifPresent(zone -> all.put("zone", zone));
     return new Details(
         all,
@@ -131,7 +132,7 @@ final class OwnRegistration implements Registration {
    * server.port=-1}.
    */
   boolean hasPort() {
-    return given.port() != null || serverPort() > 0;
+    return startupProperties.port() != null || serverPort() > 0;
   }
 
   @Override
@@ -141,7 +142,7 @@ final class OwnRegistration implements Registration {
 
   @Override
   public String getInstanceId() {
-    return given.id() != null ? given.id() : getHost() + ":" + getPort();
+    return startupProperties.id() != null ? startupProperties.id() : getHost() + ":" + getPort();
   }
 
   @Override
@@ -152,8 +153,8 @@ final class OwnRegistration implements Registration {
   /** Returns the configured port until the web server has started. */
   @Override
   public int getPort() {
-    if (given.port() != null) {
-      return given.port();
+    if (startupProperties.port() != null) {
+      return startupProperties.port();
     }
     return hasPort() ? serverPort() : environment.getProperty("server.port", Integer.class, 8080);
   }
@@ -176,7 +177,9 @@ final class OwnRegistration implements Registration {
 
   @Override
   public String getScheme() {
-    return given.scheme() != null ? given.scheme() : schemeOf("server.ssl", "http");
+    return startupProperties.scheme() != null
+        ? startupProperties.scheme()
+        : schemeOf("server.ssl", "http");
   }
 
   /** Boot enables TLS if any property under the prefix is set, unless {@code enabled} is false. */
@@ -197,7 +200,7 @@ final class OwnRegistration implements Registration {
   }
 
   private @Nullable String name() {
-    return either(given.name(), "spring.application.name");
+    return valueOrProperty(startupProperties.name(), "spring.application.name");
   }
 
   private int serverPort() {
@@ -205,8 +208,8 @@ final class OwnRegistration implements Registration {
   }
 
   private String findHost(InetUtils network) {
-    if (given.host() != null) {
-      return given.host();
+    if (startupProperties.host() != null) {
+      return startupProperties.host();
     }
     InetAddress address =
         Binder.get(environment)
@@ -227,7 +230,7 @@ final class OwnRegistration implements Registration {
     return host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;
   }
 
-  private @Nullable String either(@Nullable String value, String property) {
+  private @Nullable String valueOrProperty(@Nullable String value, String property) {
     return value != null ? value : environment.getProperty(property);
   }
 }

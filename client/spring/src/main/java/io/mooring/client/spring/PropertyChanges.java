@@ -34,7 +34,7 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
    * A property in a particular source. Moving an unchanged value between sources counts as a
    * change, because Boot binds a list from a single source.
    */
-  private record Place(String source, String property) {}
+  private record SourceProperty(String source, String property) {}
 
   /** Compares the sources added by two post-processor runs. */
   static PropertyChanges between(
@@ -43,14 +43,15 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
       List<PropertySource<?>> after,
       Processed later) {
     Set<String> names = differences(valuesOf(before, earlier), valuesOf(after, later));
-    View old = new View(before);
-    View next = new View(after);
+    EffectiveValues old = new EffectiveValues(before);
+    EffectiveValues next = new EffectiveValues(after);
     return new PropertyChanges(
         names, names.stream().filter(name -> !isSame(name, old, next)).collect(Collectors.toSet()));
   }
 
-  private static Map<Place, String> valuesOf(List<PropertySource<?>> sources, Processed run) {
-    Map<Place, String> values = new HashMap<>();
+  private static Map<SourceProperty, String> valuesOf(
+      List<PropertySource<?>> sources, Processed run) {
+    Map<SourceProperty, String> values = new HashMap<>();
     for (PropertySource<?> source : sources) {
       if (run.added().contains(source.getName())) {
         addValues(source, values);
@@ -59,12 +60,12 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
     return values;
   }
 
-  private static void addValues(PropertySource<?> source, Map<Place, String> values) {
+  private static void addValues(PropertySource<?> source, Map<SourceProperty, String> values) {
     if (source instanceof CompositePropertySource composite) {
       composite.getPropertySources().forEach(part -> addValues(part, values));
     } else if (source instanceof EnumerablePropertySource<?> enumerable) {
       for (String name : enumerable.getPropertyNames()) {
-        values.put(new Place(source.getName(), name), textOf(source, name));
+        values.put(new SourceProperty(source.getName(), name), textOf(source, name));
       }
     }
   }
@@ -81,7 +82,8 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
     }
   }
 
-  private static Set<String> differences(Map<Place, String> before, Map<Place, String> after) {
+  private static Set<String> differences(
+      Map<SourceProperty, String> before, Map<SourceProperty, String> after) {
     Set<String> names = new TreeSet<>();
     before.forEach(
         (place, value) -> {
@@ -99,7 +101,7 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
    * Returns whether the effective value is unchanged. Always false for any part of a list, because
    * a list's value depends on which source holds which elements.
    */
-  private static boolean isSame(String name, View before, View after) {
+  private static boolean isSame(String name, EffectiveValues before, EffectiveValues after) {
     ConfigurationPropertyName relaxed = ConfigurationPropertyName.adapt(name, '.');
     try {
       return !INDEX.matcher(name).find()
@@ -112,9 +114,10 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
   }
 
   /** Looks up effective values in a list of sources, by exact or relaxed name. */
-  private record View(List<PropertySource<?>> exact, List<ConfigurationPropertySource> relaxed) {
+  private record EffectiveValues(
+      List<PropertySource<?>> exact, List<ConfigurationPropertySource> relaxed) {
 
-    View(List<PropertySource<?>> sources) {
+    EffectiveValues(List<PropertySource<?>> sources) {
       this(
           sources.stream()
               .filter(it -> !ConfigurationPropertySources.isAttachedConfigurationPropertySource(it))

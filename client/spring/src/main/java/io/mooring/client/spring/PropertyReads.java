@@ -110,7 +110,7 @@ final class PropertyReads {
   /**
    * Returns whether the bean's lookups were recorded. They are not for beans in a parent context.
    */
-  boolean knows(String bean) {
+  boolean hasRecorded(String bean) {
     return namesByBean.containsKey(bean);
   }
 

@@ -26,7 +26,9 @@ final class ReactiveDiscovery implements ReactiveDiscoveryClient {
     Flux<ServiceInstance> inEureka = eureka == null ? Flux.empty() : eureka.getInstances(serviceId);
     return inEureka
         .collectList()
-        .flatMap(theirs -> Mono.fromFuture(Eureka.union(services.instances(serviceId), theirs)))
+        .flatMap(
+            theirs ->
+                Mono.fromFuture(EurekaCoexistence.union(services.instances(serviceId), theirs)))
         .flatMapIterable(Ejection::filter);
   }
 
@@ -43,6 +45,6 @@ final class ReactiveDiscovery implements ReactiveDiscoveryClient {
 
   @Override
   public int getOrder() {
-    return eureka == null ? DEFAULT_ORDER : Eureka.UNION_ORDER;
+    return eureka == null ? DEFAULT_ORDER : EurekaCoexistence.UNION_ORDER;
   }
 }

@@ -55,7 +55,7 @@ final class Readiness
       return;
     }
     state = event.getState();
-    follow();
+    reevaluate();
   }
 
   @Override
@@ -64,14 +64,14 @@ final class Readiness
     synchronized (this) {
       probe = found;
       running = true;
-      follow();
+      reevaluate();
     }
   }
 
   @Override
   public synchronized void stop() {
     running = false;
-    follow();
+    reevaluate();
   }
 
   @Override
@@ -84,7 +84,7 @@ final class Readiness
     thread.shutdown();
   }
 
-  private void follow() {
+  private void reevaluate() {
     long since = ++epoch;
     if (polling != null) {
       polling.cancel(false);
@@ -105,9 +105,9 @@ final class Readiness
   }
 
   private void check(ReadinessProbe polled, long since) {
-    CompletableFuture<Void> answered = new CompletableFuture<>();
+    CompletableFuture<Void> responded = new CompletableFuture<>();
     var unused =
-        answered
+        responded
             .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
             .exceptionally(
                 late -> {
@@ -122,7 +122,7 @@ final class Readiness
     } catch (RuntimeException | Error e) { // An uncaught exception would stop the polling.
       reason = "the readiness probe threw " + e.getClass().getName();
     }
-    answered.complete(null);
+    responded.complete(null);
     report(since, result, reason);
   }
 

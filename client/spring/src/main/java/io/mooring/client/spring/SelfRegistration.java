@@ -43,7 +43,7 @@ final class SelfRegistration implements SmartLifecycle, AutoServiceRegistration 
               + " mooring.registration.port is not set");
       return;
     }
-    Eureka.link(own, context);
+    EurekaCoexistence.link(own, context);
     context.publishEvent(new InstancePreRegisteredEvent(this, own));
     callLifecycles(RegistrationLifecycle::postProcessBeforeStartRegister);
     registry.register(

@@ -90,7 +90,7 @@ final class StaleBeans {
    */
   List<String> toRebind(Collection<String> candidates) {
     return candidates.stream()
-        .filter(name -> !reads.knows(name) || isStale(name))
+        .filter(name -> !reads.hasRecorded(name) || isStale(name))
         .sorted(Comparator.comparingLong(name -> closure(name).count()))
         .toList();
   }
@@ -191,7 +191,7 @@ final class StaleBeans {
         || (definition.isSingleton() && FRAMEWORKS.stream().anyMatch(type.getName()::startsWith))) {
       return List.of();
     }
-    return ConfigTrial.injectionPoints(definition, ClassUtils.getUserClass(type)).stream()
+    return ConfigValidator.injectionPoints(definition, ClassUtils.getUserClass(type)).stream()
         .filter(point -> !definition.isSingleton() || point.getField() != null)
         .toList();
   }

@@ -45,7 +45,7 @@ final class WeightedBalancing implements BeanPostProcessor {
       return bean;
     }
     return new RoundRobinLoadBalancer(
-        new SimpleObjectProvider<>(new Choice(supplier)), supplier.getServiceId());
+        new SimpleObjectProvider<>(new WeightedSupplier(supplier)), supplier.getServiceId());
   }
 
   private static boolean appliesWeights(ServiceInstanceListSupplier supplier) {
@@ -58,7 +58,7 @@ final class WeightedBalancing implements BeanPostProcessor {
    * Picks a single instance by weight if the weights differ. Otherwise, passes all instances to the
    * load balancer.
    */
-  private static final class Choice extends DelegatingServiceInstanceListSupplier {
+  private static final class WeightedSupplier extends DelegatingServiceInstanceListSupplier {
 
     /** Mooring's default weight for an instance. */
     private static final int DEFAULT_WEIGHT = 100;
@@ -71,7 +71,7 @@ final class WeightedBalancing implements BeanPostProcessor {
 
     private final AtomicLong position = new AtomicLong(ThreadLocalRandom.current().nextLong());
 
-    Choice(ServiceInstanceListSupplier delegate) {
+    WeightedSupplier(ServiceInstanceListSupplier delegate) {
       super(delegate);
     }
 

@@ -147,7 +147,7 @@ class ConfigIT extends StarterFixture {
     assertThat(greeting(context)).isEqualTo("good");
 
     ConfigReload reload = context.getBean(ConfigReload.class);
-    Callable<String> refused = () -> reload.status().refused().toString();
+    Callable<String> refused = () -> reload.status().rejected().toString();
     assertThat(refused.call())
         .contains("cannot parse document " + DOCUMENT + " at line 1; falling back to revision");
     cluster.compact();
@@ -252,7 +252,7 @@ class ConfigIT extends StarterFixture {
 
     Path away = Files.move(file, directory.resolve("away"));
     put("/config/shop/shop/greeting", "second");
-    Callable<String> refused = () -> reload.status().refused().toString();
+    Callable<String> refused = () -> reload.status().rejected().toString();
     soon().until(refused, reasons -> reasons.contains("other.properties"));
     // Only a retry can report the revision of a key that is not watched.
     String firstRefusal = refused.call();
@@ -260,7 +260,7 @@ class ConfigIT extends StarterFixture {
     soon().until(refused, reasons -> !reasons.equals(firstRefusal));
     Files.move(away, file);
     soon().until(() -> greeting(context), "second"::equals);
-    soon().until(() -> reload.status().refused().isEmpty());
+    soon().until(() -> reload.status().rejected().isEmpty());
   }
 
   @Test
@@ -271,7 +271,7 @@ class ConfigIT extends StarterFixture {
     put(DOCUMENT, "shop.greeting: bad\nspring.config.activate.on-profile: eu & us | x");
     ConfigurableApplicationContext context = start("mooring:");
     assertThat(greeting(context)).isEqualTo("good");
-    assertThat(context.getBean(ConfigReload.class).status().refused().toString())
+    assertThat(context.getBean(ConfigReload.class).status().rejected().toString())
         .contains(DOCUMENT, "invalid value for spring.config.activate.on-profile");
   }
 

@@ -92,7 +92,7 @@ class StarterIT extends StarterFixture {
 
     ConfigReload reload = context.getBean(ConfigReload.class);
     mooring.put(document, "mooring.registration.weight: 0").join();
-    soon().until(() -> reload.status().refused().toString().contains("weight must be an integer"));
+    soon().until(() -> reload.status().rejected().toString().contains("weight must be an integer"));
     assertThat(context.getBean(OwnRegistration.class).getMetadata()).isEqualTo(pushed);
 
     mooring.put(document, "a: b").join();

@@ -3,7 +3,7 @@ package io.mooring.client.vertx;
 import io.mooring.client.Discovery;
 import io.mooring.client.Registry;
 import io.mooring.client.ServiceInstance;
-import io.mooring.client.vertx.internal.Futures;
+import io.mooring.client.vertx.internal.VertxFutures;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
@@ -125,7 +125,7 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
           .recover(
               failure -> {
                 forgetIfEmpty(address.service(), discovery);
-                Throwable cause = Futures.cause(failure);
+                Throwable cause = VertxFutures.cause(failure);
                 return Future.failedFuture(
                     new VertxException(
                         "cannot resolve " + address + ": " + cause.getMessage(), cause));

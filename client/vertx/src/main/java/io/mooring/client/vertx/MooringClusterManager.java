@@ -3,19 +3,19 @@ package io.mooring.client.vertx;
 import io.mooring.client.Bytes;
 import io.mooring.client.MooringClient;
 import io.mooring.client.vertx.internal.AsyncSharedMap;
+import io.mooring.client.vertx.internal.ClusterKeys;
 import io.mooring.client.vertx.internal.ClusterView;
 import io.mooring.client.vertx.internal.ExpiryLeases;
-import io.mooring.client.vertx.internal.Futures;
-import io.mooring.client.vertx.internal.Keys;
-import io.mooring.client.vertx.internal.Loop;
-import io.mooring.client.vertx.internal.Membership;
-import io.mooring.client.vertx.internal.Presence;
+import io.mooring.client.vertx.internal.MembershipNotifier;
+import io.mooring.client.vertx.internal.NodeKeyWriter;
+import io.mooring.client.vertx.internal.SerialExecutor;
 import io.mooring.client.vertx.internal.Serializer;
 import io.mooring.client.vertx.internal.SharedCounter;
+import io.mooring.client.vertx.internal.SharedDataUpdater;
 import io.mooring.client.vertx.internal.SharedLocks;
 import io.mooring.client.vertx.internal.SharedMap;
 import io.mooring.client.vertx.internal.SyncSharedMap;
-import io.mooring.client.vertx.internal.Updater;
+import io.mooring.client.vertx.internal.VertxFutures;
 import io.vertx.core.Completable;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -59,20 +59,20 @@ public final class MooringClusterManager implements ClusterManager {
   private record Node(
       Vertx vertx,
       MooringClient client,
-      Presence presence,
+      NodeKeyWriter presence,
       ClusterView view,
-      Updater updater,
+      SharedDataUpdater updater,
       ExpiryLeases leases,
       SharedLocks locks) {}
 
   private final Supplier<MooringClient> clients;
   private final boolean ownsClient;
-  private final Keys keys;
+  private final ClusterKeys keys;
   private final Duration nodeTtl;
   private final @Nullable ObjectInputFilter serialFilter;
   private final String nodeId = UUID.randomUUID().toString();
-  private final Loop loop = new Loop("mooring-vertx-cluster");
-  private final Membership membership = new Membership();
+  private final SerialExecutor loop = new SerialExecutor("mooring-vertx-cluster");
+  private final MembershipNotifier membership = new MembershipNotifier();
 
   private volatile RegistrationListener registrationListener = new RegistrationListener() {};
   private volatile @Nullable Node node;
@@ -83,7 +83,7 @@ public final class MooringClusterManager implements ClusterManager {
       Builder builder, Supplier<MooringClient> clients, boolean ownsClient) {
     this.clients = clients;
     this.ownsClient = ownsClient;
-    keys = new Keys(builder.prefix);
+    keys = new ClusterKeys(builder.prefix);
     nodeTtl = builder.nodeTtl;
     serialFilter = builder.serialFilter;
   }
@@ -106,14 +106,14 @@ public final class MooringClusterManager implements ClusterManager {
     }
     MooringClient client = clients.get();
     SharedLocks locks = new SharedLocks(client, keys, nodeTtl, loop);
-    Presence presence = new Presence(client, nodeTtl, loop, locks);
+    NodeKeyWriter presence = new NodeKeyWriter(client, nodeTtl, loop, locks);
     node =
         new Node(
             vertx,
             client,
             presence,
             new ClusterView(client, keys, nodeId, loop, membership, registrationListener, presence),
-            new Updater(client, loop),
+            new SharedDataUpdater(client, loop),
             new ExpiryLeases(client),
             locks);
   }
@@ -258,7 +258,7 @@ public final class MooringClusterManager implements ClusterManager {
     Completable<Long> stored =
         (revision, failure) -> {
           if (failure == null) {
-            node().view().at(revision, promise::succeed);
+            node().view().runAtRevision(revision, promise::succeed);
           } else {
             promise.fail(failure);
           }
@@ -267,7 +267,7 @@ public final class MooringClusterManager implements ClusterManager {
   }
 
   private <T> void onLoop(Supplier<CompletableFuture<T>> task, Completable<T> promise) {
-    Futures.relay(
+    VertxFutures.relay(
         CompletableFuture.completedFuture(task).thenComposeAsync(Supplier::get, loop),
         loop,
         promise);

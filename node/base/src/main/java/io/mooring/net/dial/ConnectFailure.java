@@ -28,7 +28,7 @@ public final class ConnectFailure {
    * Returns whether the connection was refused, meaning that the host responded but nothing is
    * listening at the address.
    */
-  public static boolean isRefused(Throwable cause) {
+  public static boolean isConnectionRefused(Throwable cause) {
     if (!(cause instanceof ConnectException) || cause instanceof ConnectTimeoutException) {
       return false;
     }
@@ -53,7 +53,7 @@ public final class ConnectFailure {
     if (cause instanceof TimeoutException) {
       return "timed out waiting for a response";
     }
-    if (isRefused(cause)) {
+    if (isConnectionRefused(cause)) {
       return "connection refused";
     }
     return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();

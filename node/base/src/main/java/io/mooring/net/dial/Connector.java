@@ -120,7 +120,7 @@ public final class Connector {
                 .setServer(address)
                 .setHost(host.contains(":") ? "[" + host + "]" : host)
                 .setPort(address.isDomainSocket() ? SOCKET_PORT : address.port()));
-    Promise<HttpClientConnection> result = VertxContext.promiseOfCaller(vertx);
+    Promise<HttpClientConnection> result = VertxContext.callerContextPromise(vertx);
     long timer =
         vertx.setTimer(client.timeoutMs, id -> result.tryFail(new TimeoutException("no response")));
     connecting
@@ -132,7 +132,7 @@ public final class Connector {
               // own error.
               connection.exceptionHandler(
                   e -> LOG.debug("connection to {} failed: {}", url, ParseFailure.ofConnection(e)));
-              if (client.verifyHost && !isCertifiedFor(connection.sslSession(), url)) {
+              if (client.verifyHost && !hasCertificateFor(connection.sslSession(), url)) {
                 result.tryFail(
                     new SSLPeerUnverifiedException("its certificate is not valid for " + host));
               }
@@ -144,10 +144,10 @@ public final class Connector {
   }
 
   /** Returns whether the TLS peer presented a certificate that is valid for the URL's host. */
-  public static boolean isCertifiedFor(SSLSession session, URI url) {
+  public static boolean hasCertificateFor(SSLSession session, URI url) {
     try {
       return session.getPeerCertificates()[0] instanceof X509Certificate certificate
-          && SubjectNames.isFor(certificate, host(url));
+          && SubjectNames.matchesHost(certificate, host(url));
     } catch (SSLPeerUnverifiedException withoutCertificate) {
       return false;
     }
@@ -163,10 +163,12 @@ public final class Connector {
     if (!MemberUrl.isSecure(url)) {
       return Kind.PLAIN;
     }
-    return MemberUrl.hasIpAddress(url) || isRegular(host(url)) ? Kind.TLS : Kind.TLS_IRREGULAR_NAME;
+    return MemberUrl.hasIpAddress(url) || isValidSniName(host(url))
+        ? Kind.TLS
+        : Kind.TLS_IRREGULAR_NAME;
   }
 
-  private static boolean isRegular(String name) {
+  private static boolean isValidSniName(String name) {
     try {
       return !new SNIHostName(name).getAsciiName().isEmpty();
     } catch (IllegalArgumentException e) {

@@ -91,7 +91,7 @@ public final class GrpcConnections {
   }
 
   private Future<Connection> connect(URI url) {
-    Promise<Connection> opened = VertxContext.promiseOfCaller(vertx);
+    Promise<Connection> opened = VertxContext.callerContextPromise(vertx);
     Future<Connection> raced = connections.putIfAbsent(url, opened.future());
     if (raced != null) {
       return raced;
@@ -119,7 +119,7 @@ public final class GrpcConnections {
    * Pings the connection to a URL, and closes it if there is no timely response. TCP takes 15
    * minutes to give up on a vanished host, whose name may resolve to a new address by then.
    */
-  public void closeIfSilent(URI url, long timeoutNs) {
+  public void closeIfUnresponsive(URI url, long timeoutNs) {
     Future<Connection> connection = connections.get(url);
     if (connection == null || !connection.succeeded()) {
       return;

@@ -91,11 +91,12 @@ public final class HostResolver {
    *
    * @return the name, or an {@link UnknownHostException} failure if there is none
    */
-  public Future<String> nameOf(Context context, String address) {
-    return start(context, address, HostResolver::named).map(named -> named.get(0).getHostName());
+  public Future<String> reverseLookup(Context context, String address) {
+    return start(context, address, HostResolver::lookUpName)
+        .map(named -> named.get(0).getHostName());
   }
 
-  private static List<InetAddress> named(String text) throws UnknownHostException {
+  private static List<InetAddress> lookUpName(String text) throws UnknownHostException {
     InetAddress address = InetAddress.getByName(text);
     String name = address.getCanonicalHostName();
     if (name.equals(address.getHostAddress())) {

@@ -17,31 +17,31 @@ final class BandwidthProbe {
   /** A quarter of the client's initial window, which grows once two thirds of it are used. */
   static final int DUE_BYTES = 16 << 10;
 
-  private boolean open;
+  private boolean ackPending;
 
   /** Data bytes sent since the last acknowledgment. */
   private long sentBytes;
 
   /** Handles a ping, and returns whether its acknowledgment must be delayed. */
-  boolean holds(long payload) {
-    if (payload != PAYLOAD || open) {
+  boolean delaysAck(long payload) {
+    if (payload != PAYLOAD || ackPending) {
       return false;
     }
-    open = sentBytes < DUE_BYTES;
-    sentBytes = open ? sentBytes : 0;
-    return open;
+    ackPending = sentBytes < DUE_BYTES;
+    sentBytes = ackPending ? sentBytes : 0;
+    return ackPending;
   }
 
   /**
    * Counts data that is about to be sent, and returns whether a delayed acknowledgment must be sent
    * first.
    */
-  boolean releasedBy(int bytes) {
+  boolean shouldAckBefore(int bytes) {
     sentBytes += bytes;
-    if (!open || sentBytes < DUE_BYTES) {
+    if (!ackPending || sentBytes < DUE_BYTES) {
       return false;
     }
-    open = false;
+    ackPending = false;
     sentBytes = bytes;
     return true;
   }

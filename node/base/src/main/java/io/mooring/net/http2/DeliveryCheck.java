@@ -33,7 +33,7 @@ final class DeliveryCheck {
   /** The payload of the last ping. Keepalive pings use 0. */
   private long pingData;
 
-  private @Nullable Runnable then;
+  private @Nullable Runnable onDelivered;
   private @Nullable Future<?> timer;
 
   DeliveryCheck(EventExecutor executor) {
@@ -54,7 +54,7 @@ final class DeliveryCheck {
    */
   void begin(FrameWriter frames, long limitNs, Runnable action) {
     frames.ping(++pingData, false);
-    then = action;
+    onDelivered = action;
     long waitNs = MIN_WAIT_NS + Math.max(0, readByNs - executor.ticker().nanoTime());
     timer = executor.schedule(this::finish, Math.min(waitNs, limitNs), TimeUnit.NANOSECONDS);
   }
@@ -68,14 +68,14 @@ final class DeliveryCheck {
 
   /** Drops the action, because the connection is closing. */
   void cancel() {
-    then = null;
+    onDelivered = null;
     if (timer != null) {
       timer.cancel(false);
     }
   }
 
   private void finish() {
-    Runnable action = then;
+    Runnable action = onDelivered;
     cancel();
     if (action != null) {
       action.run();

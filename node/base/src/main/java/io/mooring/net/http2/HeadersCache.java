@@ -22,9 +22,9 @@ final class HeadersCache extends DefaultHttp2HeadersDecoder {
   private static final int MAX_BLOCKS = 4;
   private static final int MAX_BLOCK_BYTES = 16;
 
-  private record Known(byte[] block, Http2Headers headers) {}
+  private record CachedBlock(byte[] block, Http2Headers headers) {}
 
-  private final List<Known> known = new ArrayList<>();
+  private final List<CachedBlock> cached = new ArrayList<>();
   private final byte[] block = new byte[MAX_BLOCK_BYTES];
 
   HeadersCache(int maxHeadersBytes) {
@@ -34,21 +34,21 @@ final class HeadersCache extends DefaultHttp2HeadersDecoder {
   @Override
   public Http2Headers decodeHeaders(int streamId, ByteBuf encoded) throws Http2Exception {
     int length = encoded.readableBytes();
-    if (length > MAX_BLOCK_BYTES || !copyPositions(encoded, length)) {
-      known.clear();
+    if (length > MAX_BLOCK_BYTES || !copyAndCheckIndexed(encoded, length)) {
+      cached.clear();
       return super.decodeHeaders(streamId, encoded);
     }
-    for (int i = 0; i < known.size(); i++) {
-      Known one = known.get(i);
+    for (int i = 0; i < cached.size(); i++) {
+      CachedBlock one = cached.get(i);
       if (Arrays.equals(one.block, 0, one.block.length, block, 0, length)) {
         return one.headers;
       }
     }
     Http2Headers headers = super.decodeHeaders(streamId, encoded);
-    if (known.size() == MAX_BLOCKS) {
-      known.remove(0);
+    if (cached.size() == MAX_BLOCKS) {
+      cached.remove(0);
     }
-    known.add(new Known(Arrays.copyOf(block, length), headers));
+    cached.add(new CachedBlock(Arrays.copyOf(block, length), headers));
     return headers;
   }
 
@@ -61,7 +61,7 @@ final class HeadersCache extends DefaultHttp2HeadersDecoder {
    * Copies a block, and returns whether it consists only of indexed fields, which have the high bit
    * set.
    */
-  private boolean copyPositions(ByteBuf encoded, int length) {
+  private boolean copyAndCheckIndexed(ByteBuf encoded, int length) {
     encoded.getBytes(encoded.readerIndex(), block, 0, length);
     for (int i = 0; i < length; i++) {
       if (block[i] >= 0) {

@@ -22,7 +22,7 @@ final class ReceiveWindow {
    * Accounts for received bytes. Returns the remaining window, which is negative if they exceeded
    * it.
    */
-  int take(int bytes) {
+  int debit(int bytes) {
     openBytes -= bytes;
     return openBytes;
   }
@@ -32,7 +32,7 @@ final class ReceiveWindow {
    *
    * @return the window increment that the caller must send now, or 0 for none
    */
-  int give(int bytes) {
+  int credit(int bytes) {
     creditBytes += bytes;
     if (creditBytes <= 0 || creditBytes < openBytes) {
       return 0;

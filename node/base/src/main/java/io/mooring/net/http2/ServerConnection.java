@@ -65,7 +65,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private static final long ANNOUNCEMENT_SECONDS = 5;
 
   /** Time for the client to read the error before its connection is closed. */
-  private static final long FAREWELL_SECONDS = 1;
+  private static final long ERROR_LINGER_SECONDS = 1;
 
   /** Frames are flushed to the socket once this many bytes have accumulated. */
   private static final int WRITE_BYTES = 96 << 10;
@@ -217,7 +217,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   /** Extends the connection's receive window, or shrinks it if {@code bytes} is negative. */
   public void extendWindow(int bytes) {
-    int update = receiveWindow.give(bytes);
+    int update = receiveWindow.credit(bytes);
     if (update > 0 && state != State.CLOSED) {
       controlFrame().windowUpdate(0, update);
     }
@@ -298,7 +298,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
         ChannelHandlerContext unused, int id, ByteBuf data, int padding, boolean last)
         throws Http2Exception {
       int bytes = data.readableBytes() + padding;
-      if (receiveWindow.take(bytes) < 0) {
+      if (receiveWindow.debit(bytes) < 0) {
         throw connectionError(FLOW_CONTROL_ERROR, "connection flow-control window exceeded");
       }
       if (!last && !data.isReadable()) {
@@ -308,7 +308,8 @@ public final class ServerConnection extends ByteToMessageDecoder {
       if (stream == null) {
         guard.count(Event.FLOW_CONTROL_FRAME);
         extendWindow(bytes);
-      } else if (stream.takeWindow(bytes) < settings.receiveWindowBytes() - DEFAULT_WINDOW_SIZE) {
+      } else if (stream.debitReceiveWindow(bytes)
+          < settings.receiveWindowBytes() - DEFAULT_WINDOW_SIZE) {
         // A client uses the default window until it has read the server's settings.
         resetMalformed(id, FLOW_CONTROL_ERROR);
       } else if (stream.requestEnded()) {
@@ -337,7 +338,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     public void onRstStreamRead(ChannelHandlerContext unused, int id, long errorCode)
         throws Http2Exception {
       ServerStream stream = streams.get(id);
-      if (stream == null ? isIdle(id) : !stream.answered()) {
+      if (stream == null ? isIdle(id) : !stream.responseStarted()) {
         guard.count(Event.UNANSWERED_CANCEL);
       }
       if (stream != null) {
@@ -383,7 +384,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     @Override
     public void onPingRead(ChannelHandlerContext unused, long data) throws Http2Exception {
       // As in etcd, acknowledge even a ping that causes the connection to be closed.
-      if (!probe.holds(data)) {
+      if (!probe.delaysAck(data)) {
         controlFrame().ping(data, true);
       }
       guard.ping(!streams.isEmpty(), respondedSincePing);
@@ -476,7 +477,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   ByteBuf dataFrame(int id, int length, boolean last) {
     respondedSincePing = true;
     sendWindow -= length;
-    if (probe.releasedBy(length)) {
+    if (probe.shouldAckBefore(length)) {
       frames.ping(BandwidthProbe.PAYLOAD, true);
     }
     return frames.data(id, length, last);
@@ -492,7 +493,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     return frames;
   }
 
-  void requestTurn(ServerStream stream) {
+  void markReady(ServerStream stream) {
     if (!stalled.contains(stream)) {
       ready.add(stream);
       scheduleSend();
@@ -521,8 +522,8 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   private void send() {
     try {
-      for (int i = 0; i < FRAMES_PER_TASK && !nextTurns().isEmpty() && writable(); i++) {
-        nextTurns().removeFirst().takeTurn();
+      for (int i = 0; i < FRAMES_PER_TASK && !sendQueue().isEmpty() && writable(); i++) {
+        sendQueue().removeFirst().sendNextFrame();
       }
     } catch (RuntimeException e) {
       failUnexpectedly(e);
@@ -532,7 +533,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     if (channel.isWritable() || state != State.OPEN) {
       writeFrames();
     }
-    sendScheduled = channel.isWritable() && (frames.size() > 0 || !nextTurns().isEmpty());
+    sendScheduled = channel.isWritable() && (frames.size() > 0 || !sendQueue().isEmpty());
     if (sendScheduled) {
       // Unlike a plain task, a scheduled one lets the event loop read from its sockets first.
       context.executor().schedule(sendTask, 0, TimeUnit.NANOSECONDS);
@@ -542,7 +543,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     }
   }
 
-  private ObjectLinkedOpenHashSet<ServerStream> nextTurns() {
+  private ObjectLinkedOpenHashSet<ServerStream> sendQueue() {
     return sendWindow > 0 && !stalled.isEmpty() ? stalled : ready;
   }
 
@@ -560,7 +561,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   void remove(ServerStream stream, int unconsumedBytes) {
     streams.remove(stream.id());
-    if (stream.waits()) {
+    if (stream.hasQueuedFrames()) {
       ready.remove(stream);
       stalled.remove(stream);
     }
@@ -597,7 +598,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
       frames.goAway(lastAcceptedId, errorCode, reason);
       writeFrames();
       closeWhenWritten();
-      closeAfter(FAREWELL_SECONDS);
+      closeAfter(ERROR_LINGER_SECONDS);
       abortStreams();
     }
   }

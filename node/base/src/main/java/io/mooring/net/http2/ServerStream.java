@@ -24,7 +24,7 @@ public final class ServerStream {
   private static final int PROGRESS_BYTES = 1 << 20;
 
   /** Data up to this size may be sent immediately, without waiting for the stream's turn. */
-  private static final int OUT_OF_TURN_BYTES = 64 << 10;
+  private static final int IMMEDIATE_SEND_BYTES = 64 << 10;
 
   /**
    * With more queued data than this, the stream is full regardless of how fast its client reads.
@@ -54,7 +54,7 @@ public final class ServerStream {
   private @Nullable ArrayDeque<Part> queue;
 
   private long queuedBytes;
-  private boolean answered;
+  private boolean responseStarted;
   private boolean responseEnded;
   private boolean closed;
 
@@ -158,14 +158,14 @@ public final class ServerStream {
     if (!closed) {
       unconsumedBytes -= bytes;
       connection.extendWindow(bytes);
-      giveWindow(bytes);
+      creditReceiveWindow(bytes);
     }
   }
 
   /** Enlarges the stream's receive window to this size. Never shrinks it. */
   public void widenWindow(int bytes) {
     if (!closed && bytes > receiveWindowBytes) {
-      giveWindow(bytes - receiveWindowBytes);
+      creditReceiveWindow(bytes - receiveWindowBytes);
       receiveWindowBytes = bytes;
     }
   }
@@ -173,12 +173,12 @@ public final class ServerStream {
   /**
    * Makes the listener responsible for returning these bytes to the stream and connection windows.
    */
-  public void handOver(int bytes) {
+  public void delegateFlowControl(int bytes) {
     unconsumedBytes -= bytes;
   }
 
-  public void giveWindow(int bytes) {
-    int update = requestEnded ? 0 : receiveWindow.give(bytes);
+  public void creditReceiveWindow(int bytes) {
+    int update = requestEnded ? 0 : receiveWindow.credit(bytes);
     if (update > 0) {
       connection.controlFrame().windowUpdate(id, update);
     }
@@ -188,9 +188,9 @@ public final class ServerStream {
    * Charges a frame to the receive window. Returns the remaining window, which is negative if the
    * frame exceeded it.
    */
-  int takeWindow(int bytes) {
+  int debitReceiveWindow(int bytes) {
     unconsumedBytes += bytes;
-    return receiveWindow.take(bytes);
+    return receiveWindow.debit(bytes);
   }
 
   void endRequest() {
@@ -218,7 +218,7 @@ public final class ServerStream {
    * @param last whether they end the response
    */
   public void writeHeaders(HeaderBlock block, boolean last) {
-    answered = true;
+    responseStarted = true;
     if (closed) {
       return;
     }
@@ -264,27 +264,28 @@ public final class ServerStream {
   }
 
   private boolean maySendNow(int bytes) {
-    return queue == null && bytes <= room(OUT_OF_TURN_BYTES) && connection.writable();
+    return queue == null && bytes <= availableWindow(IMMEDIATE_SEND_BYTES) && connection.writable();
   }
 
   /** Returns whether the owner should wait for {@link Listener#onDrain} before writing more. */
   public boolean full() {
-    return waits() && (queuedBytes > room(FULL_BYTES) || !connection.writable());
+    return hasQueuedFrames()
+        && (queuedBytes > availableWindow(FULL_BYTES) || !connection.writable());
   }
 
-  boolean waits() {
+  boolean hasQueuedFrames() {
     return queue != null;
   }
 
   /** Returns whether the response has begun. */
-  public boolean answered() {
-    return answered;
+  public boolean responseStarted() {
+    return responseStarted;
   }
 
   private void enqueue(Part part) {
     if (queue == null) {
       queue = new ArrayDeque<>(2);
-      connection.requestTurn(this);
+      connection.markReady(this);
     }
     queue.add(part);
   }
@@ -293,7 +294,7 @@ public final class ServerStream {
   long extendSendWindow(int bytes) {
     sendBalance += bytes;
     if (queue != null) {
-      connection.requestTurn(this);
+      connection.markReady(this);
     }
     return sendWindow();
   }
@@ -303,16 +304,16 @@ public final class ServerStream {
   }
 
   /** Returns how many bytes both the stream and connection windows allow, up to {@code limit}. */
-  private int room(int limit) {
+  private int availableWindow(int limit) {
     long window = Math.min(sendWindow(), connection.sendWindow());
     return (int) Math.max(0, Math.min(window, limit));
   }
 
   /** Sends the next queued frame, and requests another turn if more remain. */
-  void takeTurn() {
+  void sendNextFrame() {
     ArrayDeque<Part> waiting = Check.present(queue, "a turn without anything to send");
     if (waiting.getFirst() instanceof Data data) {
-      int length = Math.min(data.remainingBytes, room(FrameWriter.MAX_PAYLOAD_BYTES));
+      int length = Math.min(data.remainingBytes, availableWindow(FrameWriter.MAX_PAYLOAD_BYTES));
       if (length == 0 && data.remainingBytes > 0) {
         if (sendWindow() > 0) {
           connection.awaitWindow(this);
@@ -333,7 +334,7 @@ public final class ServerStream {
       return;
     }
     if (!waiting.isEmpty()) {
-      connection.requestTurn(this);
+      connection.markReady(this);
     } else {
       queue = null;
       if (listener != null && !responseEnded) {

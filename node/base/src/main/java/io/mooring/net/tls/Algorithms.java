@@ -76,7 +76,7 @@ final class Algorithms {
     Key(Der info) {
       encoded = info.content();
       Der algorithm = info.next(Der.SEQUENCE);
-      ASN1ObjectIdentifier kind = algorithm.nextId();
+      ASN1ObjectIdentifier kind = algorithm.nextOid();
       byte[] key = info.next(Der.BITS).asBytes();
       if (kind.equals(PKCSObjectIdentifiers.rsaEncryption)) {
         require(
@@ -84,7 +84,7 @@ final class Algorithms {
             "its RSA key is missing the NULL parameter");
         isAccepted = isAcceptedRsa(new Der(key).next(Der.SEQUENCE));
       } else if (kind.equals(X9ObjectIdentifiers.id_ecPublicKey)) {
-        isAccepted = isAcceptedPoint(algorithm.nextId(), key);
+        isAccepted = isAcceptedPoint(algorithm.nextOid(), key);
       } else {
         isAccepted =
             kind.equals(EdECObjectIdentifiers.id_Ed25519)
@@ -127,7 +127,7 @@ final class Algorithms {
   static boolean hasAcceptedSignature(ParsedCertificate certificate) {
     try {
       Der algorithm = new Der(certificate.signatureAlgorithm);
-      ASN1ObjectIdentifier id = algorithm.nextId();
+      ASN1ObjectIdentifier id = algorithm.nextOid();
       if (id.equals(PKCSObjectIdentifiers.id_RSASSA_PSS)) {
         return isAcceptedPss(certificate.x509.getSigAlgParams());
       }
@@ -158,9 +158,10 @@ final class Algorithms {
       ASN1ObjectIdentifier algorithm = new ASN1ObjectIdentifier(certificate.getSigAlgOID());
       ASN1ObjectIdentifier digest = RSA_DIGESTS.get(algorithm);
       if (digest != null) {
-        return hasRegularDigest(issuer, certificate, digest);
+        return hasStrictDigestInfo(issuer, certificate, digest);
       }
-      return !ECDSA.contains(algorithm) || isPairOfNumbers(new Der(certificate.getSignature()));
+      return !ECDSA.contains(algorithm)
+          || isValidEcdsaEncoding(new Der(certificate.getSignature()));
     } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
       return false;
     }
@@ -170,7 +171,7 @@ final class Algorithms {
    * Verifies an RSA signature strictly. The JDK also accepts one whose digest algorithm omits the
    * NULL parameter.
    */
-  private static boolean hasRegularDigest(
+  private static boolean hasStrictDigestInfo(
       X509Certificate issuer, X509Certificate certificate, ASN1ObjectIdentifier digest)
       throws GeneralSecurityException, IOException {
     byte[] hash = MessageDigest.getInstance(digest.getId()).digest(certificate.getTBSCertificate());
@@ -185,7 +186,7 @@ final class Algorithms {
    * Checks that an ECDSA signature is a DER pair of positive integers. Providers differ in how
    * strictly they check this.
    */
-  private static boolean isPairOfNumbers(Der signature) {
+  private static boolean isValidEcdsaEncoding(Der signature) {
     List<Der> numbers = signature.next(Der.SEQUENCE).all(Der.INTEGER);
     return !signature.hasNext()
         && numbers.size() == 2

@@ -32,7 +32,7 @@ final class BoringSsl {
    * Returns why a listener must use the JDK provider, or null if it can use BoringSSL. May load the
    * native library.
    */
-  static @Nullable String obstacle(TlsConfig config, CertifiedKey key) {
+  static @Nullable String jdkFallbackReason(TlsConfig config, CertifiedKey key) {
     Protocols protocols = config.protocols();
     if (protocols.provider() == TlsProvider.JDK) {
       return TlsProvider.FLAG + " is jdk";
@@ -41,7 +41,7 @@ final class BoringSsl {
       return "client certificates are required, and BoringSSL supports fewer certificate types";
     }
     if (!Protocols.CIPHER_SUITES.containsAll(protocols.cipherSuites())
-        || Protocols.SUITES_OF_TLS12.stream().noneMatch(protocols.cipherSuites()::contains)) {
+        || Protocols.TLS12_SUITES.stream().noneMatch(protocols.cipherSuites()::contains)) {
       return "cipher-suites includes a weak suite, or no TLS 1.2 suite";
     }
     if (OperatingSystem.hasMusl()) {

@@ -76,12 +76,12 @@ public record CertificateAuthority(CertifiedKey key) {
    * @param now the start of the validity period
    */
   public static CertificateAuthority create(String name, Instant now, Duration validity) {
-    return new CertificateAuthority(make(null, name, List.of(), Use.AUTHORITY, now, validity));
+    return new CertificateAuthority(generate(null, name, List.of(), Use.AUTHORITY, now, validity));
   }
 
   /** Creates a key with a self-signed certificate. */
   static CertifiedKey selfSigned(String name, List<String> hosts, Instant now, Duration validity) {
-    return make(null, name, hosts, Use.SELF_SIGNED, now, validity);
+    return generate(null, name, hosts, Use.SELF_SIGNED, now, validity);
   }
 
   /**
@@ -93,7 +93,7 @@ public record CertificateAuthority(CertifiedKey key) {
    */
   public CertifiedKey issue(
       String name, List<String> hosts, Use use, Instant now, Duration validity) {
-    return make(key, name, hosts, use, now, validity);
+    return generate(key, name, hosts, use, now, validity);
   }
 
   /** Returns whether this CA signed the certificate. */
@@ -116,7 +116,7 @@ public record CertificateAuthority(CertifiedKey key) {
     try {
       X509CertificateHolder old = new JcaX509CertificateHolder(certificate);
       X509v3CertificateBuilder renewed =
-          begin(old.getIssuer(), old.getSubject(), certificate.getPublicKey(), now, validity);
+          newBuilder(old.getIssuer(), old.getSubject(), certificate.getPublicKey(), now, validity);
       if (old.hasExtensions()) {
         for (ASN1ObjectIdentifier id : old.getExtensions().getExtensionOIDs()) {
           renewed.addExtension(old.getExtension(id));
@@ -128,7 +128,7 @@ public record CertificateAuthority(CertifiedKey key) {
     }
   }
 
-  private static X509v3CertificateBuilder begin(
+  private static X509v3CertificateBuilder newBuilder(
       X500Name issuer, X500Name subject, PublicKey key, Instant now, Duration validity) {
     return new JcaX509v3CertificateBuilder(
         issuer,
@@ -146,7 +146,7 @@ public record CertificateAuthority(CertifiedKey key) {
             certificate.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key)));
   }
 
-  private static CertifiedKey make(
+  private static CertifiedKey generate(
       @Nullable CertifiedKey issuer,
       String name,
       List<String> hosts,
@@ -160,7 +160,7 @@ public record CertificateAuthority(CertifiedKey key) {
       X500Name subject = new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.CN, name).build();
       X500Name issuerName = issuer == null ? subject : subjectOf(issuer.certificate());
       X509v3CertificateBuilder certificate =
-          begin(issuerName, subject, pair.getPublic(), now, validity);
+          newBuilder(issuerName, subject, pair.getPublic(), now, validity);
       addExtensions(certificate, pair, issuer, hosts, use);
       X509Certificate signed = sign(certificate, issuer == null ? pair.getPrivate() : issuer.key());
       return new CertifiedKey(pair.getPrivate(), List.of(signed));

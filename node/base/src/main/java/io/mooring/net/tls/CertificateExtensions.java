@@ -40,7 +40,7 @@ final class CertificateExtensions {
   void read(Der list) {
     Set<ASN1ObjectIdentifier> seen = new HashSet<>();
     for (Der extension : list.all(Der.SEQUENCE)) {
-      ASN1ObjectIdentifier id = extension.nextId();
+      ASN1ObjectIdentifier id = extension.nextOid();
       try {
         require(seen.add(id), "it occurs twice");
         read(id, extension.nextFlag(), extension.next(Der.OCTETS));
@@ -66,7 +66,7 @@ final class CertificateExtensions {
       case "2.5.29.19" -> readBasicConstraints(value.next(Der.SEQUENCE));
       case "2.5.29.30" -> {
         constraints = new NameConstraints(value);
-        if (constraints.hasOtherKinds()) {
+        if (constraints.hasUnsupportedTypes()) {
           unchecked =
               "name constraints on types other than DNS names, IP addresses, URIs and email"
                   + " addresses";
@@ -85,7 +85,7 @@ final class CertificateExtensions {
       case "1.3.6.1.5.5.7.1.1" -> { // authorityInfoAccess
         require(!critical, "it must not be critical");
         for (Der access : value.next(Der.SEQUENCE).all(Der.SEQUENCE)) {
-          access.nextId();
+          access.nextOid();
           access.optional(URI);
         }
       }
@@ -114,7 +114,7 @@ final class CertificateExtensions {
 
   private void readPurposes(Der list) {
     while (list.hasNext()) {
-      purposes.add(list.nextId().getId());
+      purposes.add(list.nextOid().getId());
     }
   }
 

@@ -21,7 +21,7 @@ public final class CertificateUser {
   private CertificateUser() {}
 
   /** Reads and caches the user for a new connection. Called on the connection's event loop. */
-  static void find(HttpConnection connection) {
+  static void readAndCache(HttpConnection connection) {
     Channel channel = NettyChannel.of(connection);
     if (channel != null) {
       channel.attr(USER).set(read(connection));

@@ -47,16 +47,16 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
     CertifiedKey pair =
         new CertifiedKey(files.key().privateKey(contents), certificateFile.certificates(contents));
     if (!Algorithms.isAccepted(pair.certificate().getPublicKey())) {
-      throw certificateFile.refuse("has an unsupported key type; use " + Algorithms.KEYS);
+      throw certificateFile.reject("has an unsupported key type; use " + Algorithms.KEYS);
     }
-    if (!pair.fits()) {
-      throw files.key().refuse("does not match the certificate " + certificateFile.path());
+    if (!pair.keyMatchesCertificate()) {
+      throw files.key().reject("does not match the certificate " + certificateFile.path());
     }
     return pair;
   }
 
   /** Returns why a certificate is not valid at the given time, or null if it is valid. */
-  static @Nullable String invalidity(X509Certificate certificate, Instant now) {
+  static @Nullable String validityError(X509Certificate certificate, Instant now) {
     Instant begin = certificate.getNotBefore().toInstant();
     Instant end = certificate.getNotAfter().toInstant();
     if (now.isAfter(end)) {
@@ -71,9 +71,9 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
    * @param file the file to name in the exception
    */
   void checkValid(PemFile file, Instant now) {
-    String invalid = invalidity(certificate(), now);
+    String invalid = validityError(certificate(), now);
     if (invalid != null) {
-      throw file.refuse(invalid);
+      throw file.reject(invalid);
     }
   }
 
@@ -109,7 +109,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
   }
 
   /** Returns whether the certificate matches the private key, by verifying a test signature. */
-  private boolean fits() {
+  private boolean keyMatchesCertificate() {
     String algorithm = SIGNATURES.get(key.getAlgorithm());
     if (algorithm == null) {
       return false;

@@ -59,7 +59,7 @@ final class ChainVerifier {
   private boolean found;
 
   /** The first reason for which a candidate path was rejected. */
-  private @Nullable CertificateException refusal;
+  private @Nullable CertificateException rejection;
 
   /**
    * Prepares a verification.
@@ -83,7 +83,7 @@ final class ChainVerifier {
     for (X509Certificate each : new LinkedHashSet<>(presented)) {
       if (each.getPublicKey() instanceof RSAPublicKey rsa
           && rsa.getModulus().bitLength() > MAX_PRESENTED_RSA_BITS) {
-        throw refuse(each, "has an RSA key of more than " + MAX_PRESENTED_RSA_BITS + " bits");
+        throw reject(each, "has an RSA key of more than " + MAX_PRESENTED_RSA_BITS + " bits");
       }
       intermediates.add(parse(each));
     }
@@ -95,17 +95,17 @@ final class ChainVerifier {
     }
     extend();
     if (candidates > MAX_CANDIDATES) {
-      throw leaf.refuse("has more than " + MAX_CANDIDATES + " possible issuers in its chain");
+      throw leaf.reject("has more than " + MAX_CANDIDATES + " possible issuers in its chain");
     }
     if (!found) {
-      throw refusal == null ? new CertificateException(UNKNOWN_CA) : refusal;
+      throw rejection == null ? new CertificateException(UNKNOWN_CA) : rejection;
     }
   }
 
   private static ParsedCertificate parse(X509Certificate certificate) throws CertificateException {
     ParsedCertificate parsed = ParsedCertificate.of(certificate);
     if (!parsed.key.isAccepted) {
-      throw parsed.refuse("has an unsupported key type; use " + Algorithms.KEYS);
+      throw parsed.reject("has an unsupported key type; use " + Algorithms.KEYS);
     }
     return parsed;
   }
@@ -121,7 +121,7 @@ final class ChainVerifier {
         try {
           tryIssuer(parse(ca), last, true);
         } catch (CertificateException e) {
-          remember(e);
+          recordFirstFailure(e);
         }
       }
     }
@@ -137,7 +137,8 @@ final class ChainVerifier {
       return;
     }
     if (!Algorithms.hasAcceptedSignature(last)) {
-      remember(last.refuse("is signed with " + last.x509.getSigAlgName() + "; use SHA-256"));
+      recordFirstFailure(
+          last.reject("is signed with " + last.x509.getSigAlgName() + "; use SHA-256"));
       return;
     }
     // Once a path is found, the remaining candidates only need to be counted.
@@ -161,29 +162,29 @@ final class ChainVerifier {
         checkIssuer(path.get(i), path.subList(0, i));
       }
       if (!Policies.areValid(path)) {
-        throw path.get(0).refuse("does not meet the policy constraints of its chain");
+        throw path.get(0).reject("does not meet the policy constraints of its chain");
       }
       found = true;
     } catch (CertificateException e) {
-      remember(e);
+      recordFirstFailure(e);
     }
   }
 
   /** Performs the checks that apply to every certificate in a path. */
   private void checkUsable(ParsedCertificate certificate) throws CertificateException {
-    String invalid = CertifiedKey.invalidity(certificate.x509, now);
+    String invalid = CertifiedKey.validityError(certificate.x509, now);
     if (invalid != null) {
-      throw certificate.refuse(invalid);
+      throw certificate.reject(invalid);
     }
     String unhandled = certificate.extensions.unhandled;
     if (unhandled != null) {
-      throw certificate.refuse("has a critical extension that is not supported: " + unhandled);
+      throw certificate.reject("has a critical extension that is not supported: " + unhandled);
     }
     Set<String> purposes = certificate.extensions.purposes;
     if (!purposes.isEmpty()
         && !purposes.contains(role.purpose)
         && !purposes.contains(KeyPurposeId.anyExtendedKeyUsage.getId())) {
-      throw certificate.refuse("is missing the extended key usage " + role.purposeName);
+      throw certificate.reject("is missing the extended key usage " + role.purposeName);
     }
   }
 
@@ -192,10 +193,10 @@ final class ChainVerifier {
     CertificateExtensions limits = issuer.extensions;
     boolean isOldRoot = below.size() == path.size() - 1 && issuer.predatesExtensions();
     if (!(limits.isCa || isOldRoot) || !limits.maySignCertificates) {
-      throw issuer.refuse("is not a CA certificate");
+      throw issuer.reject("is not a CA certificate");
     }
     if (below.size() - 1 > limits.maxIntermediates) {
-      throw issuer.refuse("has a path length constraint that the chain exceeds");
+      throw issuer.reject("has a path length constraint that the chain exceeds");
     }
     NameConstraints constraints = limits.constraints;
     if (constraints == null) {
@@ -205,23 +206,23 @@ final class ChainVerifier {
       try {
         String name = constraints.violation(certificate.extensions.names);
         if (name != null) {
-          throw issuer.refuse("is not permitted to issue certificates for " + name);
+          throw issuer.reject("is not permitted to issue certificates for " + name);
         }
       } catch (IllegalArgumentException e) {
-        throw certificate.refuse("cannot meet name constraints: " + e.getMessage());
+        throw certificate.reject("cannot meet name constraints: " + e.getMessage());
       }
     }
   }
 
-  private void remember(CertificateException reason) {
-    refusal = refusal == null ? reason : refusal;
+  private void recordFirstFailure(CertificateException reason) {
+    rejection = rejection == null ? reason : rejection;
   }
 
   /**
    * Creates the exception for a rejected certificate. Replaces control characters, because the
    * certificate's names are untrusted input.
    */
-  static CertificateException refuse(X509Certificate certificate, String rule) {
+  static CertificateException reject(X509Certificate certificate, String rule) {
     String text = "certificate \"" + certificate.getSubjectX500Principal() + "\" " + rule;
     return new CertificateException(text.replaceAll("\\p{Cc}+", " "));
   }

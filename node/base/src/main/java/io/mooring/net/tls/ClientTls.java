@@ -74,10 +74,10 @@ public final class ClientTls {
           new KeyFiles(certificate, key), Map.of(certificate, certificate.read(), key, key.read()));
     }
     if (certificate != null) {
-      throw certificate.refuse("must be given together with key");
+      throw certificate.reject("must be given together with key");
     }
     if (key != null) {
-      throw key.refuse("must be given together with cert");
+      throw key.reject("must be given together with cert");
     }
     return null;
   }
@@ -123,7 +123,7 @@ public final class ClientTls {
   /**
    * Returns why this client's certificate is not currently valid, or null if it is valid or absent.
    */
-  @Nullable String invalidity() {
-    return key == null ? null : CertifiedKey.invalidity(key.certificate(), clock.get());
+  @Nullable String validityError() {
+    return key == null ? null : CertifiedKey.validityError(key.certificate(), clock.get());
   }
 }

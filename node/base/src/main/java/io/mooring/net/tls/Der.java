@@ -121,8 +121,8 @@ final class Der {
   }
 
   /** Reads an OID whose components fit in 31 bits, as Go requires for every OID except policies. */
-  ASN1ObjectIdentifier nextId() {
-    ASN1ObjectIdentifier id = next(OID).asId();
+  ASN1ObjectIdentifier nextOid() {
+    ASN1ObjectIdentifier id = next(OID).asOid();
     for (String number : id.getId().split("\\.", -1)) {
       require(new BigInteger(number).bitLength() < Integer.SIZE, "an identifier is too large");
     }
@@ -133,7 +133,7 @@ final class Der {
     return Arrays.copyOfRange(bytes, start, end);
   }
 
-  ASN1ObjectIdentifier asId() {
+  ASN1ObjectIdentifier asOid() {
     return ASN1ObjectIdentifier.fromContents(content());
   }
 

@@ -111,7 +111,7 @@ public final class HandshakeLimit {
    * merit a warning.
    */
   private void report(Channel connection, Throwable cause) {
-    if (!TlsFailures.isFault(cause)) {
+    if (!TlsFailures.isTlsError(cause)) {
       LOG.debug(
           "TLS handshake with {} did not complete: {}",
           connection.remoteAddress(),

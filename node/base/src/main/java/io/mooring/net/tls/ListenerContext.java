@@ -74,7 +74,7 @@ final class ListenerContext extends SslContext {
 
   private Choice choose() {
     CertifiedKey key = keys.current();
-    String obstacle = BoringSsl.obstacle(config, key);
+    String obstacle = BoringSsl.jdkFallbackReason(config, key);
     if (obstacle != null) {
       return jdk(obstacle);
     }
@@ -87,7 +87,7 @@ final class ListenerContext extends SslContext {
               .option(
                   OpenSslContextOption.CERTIFICATE_COMPRESSION_ALGORITHMS,
                   OpenSslCertificateCompressionConfig.newBuilder().build())
-              .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, Tls.MAX_CHAIN_BYTES);
+              .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, TlsSupport.MAX_CHAIN_BYTES);
       return new Choice(build(builder), "BoringSSL");
     } catch (SSLException e) {
       return jdk("BoringSSL rejected the certificates: " + BoringSsl.rootCause(e));
@@ -119,13 +119,14 @@ final class ListenerContext extends SslContext {
    * the certificate of a resumed session.
    */
   @Override
-  protected SslHandler newHandler(ByteBufAllocator allocator, boolean startTls, Executor ofVertx) {
+  protected SslHandler newHandler(
+      ByteBufAllocator allocator, boolean startTls, Executor vertxExecutor) {
     return current.context.newHandler(allocator, handshakes);
   }
 
   @Override
   protected SslHandler newHandler(
-      ByteBufAllocator allocator, String host, int port, boolean startTls, Executor ofVertx) {
+      ByteBufAllocator allocator, String host, int port, boolean startTls, Executor vertxExecutor) {
     return current.context.newHandler(allocator, host, port, handshakes);
   }
 

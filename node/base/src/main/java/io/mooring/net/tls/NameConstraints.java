@@ -32,7 +32,7 @@ final class NameConstraints {
     final List<String> mailDomains;
     final List<Mailbox> mailboxes;
     final List<Network> networks;
-    final boolean hasOtherKinds;
+    final boolean hasUnsupportedTypes;
 
     Subtrees(@Nullable Der list) {
       AlternativeNames bases = new AlternativeNames();
@@ -40,7 +40,7 @@ final class NameConstraints {
       while (list != null && list.hasNext()) {
         known &= bases.add(list.next(Der.SEQUENCE).next());
       }
-      hasOtherKinds = !known;
+      hasUnsupportedTypes = !known;
       for (String domain : bases.uris) {
         require(
             NetUtil.createByteArrayFromIpAddressString(domain) == null,
@@ -100,8 +100,8 @@ final class NameConstraints {
   }
 
   /** Returns whether there are constraints that we don't enforce, such as those on the subject. */
-  boolean hasOtherKinds() {
-    return permitted.hasOtherKinds || excluded.hasOtherKinds;
+  boolean hasUnsupportedTypes() {
+    return permitted.hasUnsupportedTypes || excluded.hasUnsupportedTypes;
   }
 
   /**

@@ -40,7 +40,7 @@ final class ParsedCertificate {
     try {
       return new ParsedCertificate(certificate);
     } catch (IllegalArgumentException | DateTimeParseException e) {
-      throw ChainVerifier.refuse(certificate, "is malformed: " + e.getMessage());
+      throw ChainVerifier.reject(certificate, "is malformed: " + e.getMessage());
     }
   }
 
@@ -95,14 +95,14 @@ final class ParsedCertificate {
         && Arrays.equals(key.encoded, other.key.encoded);
   }
 
-  CertificateException refuse(String rule) {
-    return ChainVerifier.refuse(x509, rule);
+  CertificateException reject(String rule) {
+    return ChainVerifier.reject(x509, rule);
   }
 
   private static byte[] name(Der name) {
     for (Der part : name.all(Der.SET)) {
       for (Der attribute : part.all(Der.SEQUENCE)) {
-        attribute.nextId();
+        attribute.nextOid();
         require(isText(attribute.next()), "its subject or issuer has a value that is not a string");
       }
     }

@@ -62,15 +62,15 @@ public record PemFile(String flag, Path path) {
     try (InputStream in = Files.newInputStream(path)) {
       byte[] bytes = in.readNBytes(MAX_BYTES + 1);
       if (bytes.length > MAX_BYTES) {
-        throw refuse("must not be larger than " + MAX_BYTES + " bytes");
+        throw reject("must not be larger than " + MAX_BYTES + " bytes");
       }
       return new String(ByteOrderMark.remove(bytes), StandardCharsets.ISO_8859_1);
     } catch (NoSuchFileException e) {
-      throw refuse("no such file");
+      throw reject("no such file");
     } catch (AccessDeniedException e) {
-      throw refuse("permission denied" + IoReason.ownerHint(e));
+      throw reject("permission denied" + IoReason.ownerHint(e));
     } catch (IOException e) {
-      throw refuse("cannot be read: " + IoReason.withoutPath(e));
+      throw reject("cannot be read: " + IoReason.withoutPath(e));
     }
   }
 
@@ -104,7 +104,7 @@ public record PemFile(String flag, Path path) {
       }
     }
     if (certificates.isEmpty()) {
-      throw refuse("contains no certificate (BEGIN CERTIFICATE block)");
+      throw reject("contains no certificate (BEGIN CERTIFICATE block)");
     }
     return certificates;
   }
@@ -118,12 +118,12 @@ public record PemFile(String flag, Path path) {
     for (PemBlock block : PemBlock.parse(content(contents))) {
       if (block.type().endsWith("PRIVATE KEY")) {
         if (block.isEncrypted()) {
-          throw refuse("its private key is encrypted; decrypt it with openssl pkey");
+          throw reject("its private key is encrypted; decrypt it with openssl pkey");
         }
         return parse("private key", () -> new JcaPEMKeyConverter().getPrivateKey(pkcs8(block)));
       }
     }
-    throw refuse("contains no private key (BEGIN PRIVATE KEY block)");
+    throw reject("contains no private key (BEGIN PRIVATE KEY block)");
   }
 
   /**
@@ -165,12 +165,12 @@ public record PemFile(String flag, Path path) {
                     .map(X509CRL.class::cast)
                     .toList());
     if (lists.isEmpty()) {
-      throw refuse("contains no certificate revocation list (BEGIN X509 CRL block)");
+      throw reject("contains no certificate revocation list (BEGIN X509 CRL block)");
     }
     return lists;
   }
 
-  TlsException refuse(String rule) {
+  TlsException reject(String rule) {
     return new TlsException(flag, path.toString(), rule);
   }
 
@@ -180,7 +180,7 @@ public record PemFile(String flag, Path path) {
     } catch (TlsException e) {
       throw e;
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
-      throw refuse(
+      throw reject(
           "has a malformed " + what + "; check that the file is complete and in PEM format");
     }
   }

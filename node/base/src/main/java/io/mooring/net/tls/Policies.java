@@ -31,15 +31,15 @@ final class Policies {
 
   void readPolicies(Der extension) {
     for (Der policy : extension.next(Der.SEQUENCE).all(Der.SEQUENCE)) {
-      Der.require(asserted.add(policy.next(Der.OID).asId()), "a policy occurs twice");
+      Der.require(asserted.add(policy.next(Der.OID).asOid()), "a policy occurs twice");
     }
   }
 
   void readMappings(Der extension) {
     for (Der pair : extension.next(Der.SEQUENCE).all(Der.SEQUENCE)) {
       mappings
-          .computeIfAbsent(pair.next(Der.OID).asId(), from -> new HashSet<>())
-          .add(pair.next(Der.OID).asId());
+          .computeIfAbsent(pair.next(Der.OID).asOid(), from -> new HashSet<>())
+          .add(pair.next(Der.OID).asOid());
     }
   }
 

@@ -69,8 +69,8 @@ final class ReloadableTrustManager extends X509ExtendedTrustManager
     Trusted trusted = current;
     X509Certificate certificate = chain[0];
     new ChainVerifier(trusted.authorities, List.of(chain), role, clock.get()).verify();
-    if (host != null && !SubjectNames.isFor(certificate, host)) {
-      throw ChainVerifier.refuse(
+    if (host != null && !SubjectNames.matchesHost(certificate, host)) {
+      throw ChainVerifier.reject(
           certificate, "is valid for " + SubjectNames.hosts(certificate) + ", not for " + host);
     }
     checkNotRevoked(chain, trusted.revocations);
@@ -97,7 +97,7 @@ final class ReloadableTrustManager extends X509ExtendedTrustManager
       }
     }
     if (!trust.hosts().isEmpty()
-        && trust.hosts().stream().noneMatch(host -> SubjectNames.isFor(certificate, host))) {
+        && trust.hosts().stream().noneMatch(host -> SubjectNames.matchesHost(certificate, host))) {
       throw new CertificateException(
           "client certificate authentication failed: it matches none of the allowed host names");
     }

@@ -51,7 +51,7 @@ public final class SubjectNames {
    *
    * @param host a DNS name or an IP address
    */
-  public static boolean isFor(X509Certificate certificate, String host) {
+  public static boolean matchesHost(X509Certificate certificate, String host) {
     byte[] literal = NetUtil.createByteArrayFromIpAddressString(host);
     InetAddress address = literal == null ? null : address(literal);
     AlternativeNames names = alternativeNames(certificate);

@@ -108,11 +108,11 @@ public record TlsConfig(
     public static final List<String> VERSIONS = List.of("TLSv1.3", "TLSv1.2");
 
     /** The TLS 1.3 suites, which are not configurable. */
-    public static final List<String> SUITES_OF_TLS13 =
+    public static final List<String> TLS13_SUITES =
         List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
     /** The TLS 1.2 suites that provide forward secrecy and authenticated encryption. */
-    public static final List<String> SUITES_OF_TLS12 =
+    public static final List<String> TLS12_SUITES =
         List.of(
             "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
             "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
@@ -122,7 +122,7 @@ public record TlsConfig(
             "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
     /** All secure suites. */
-    public static final List<String> CIPHER_SUITES = join(SUITES_OF_TLS13, SUITES_OF_TLS12);
+    public static final List<String> CIPHER_SUITES = join(TLS13_SUITES, TLS12_SUITES);
 
     /** Concatenates two lists. */
     public static List<String> join(List<String> some, List<String> more) {

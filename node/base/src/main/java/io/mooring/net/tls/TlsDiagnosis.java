@@ -27,7 +27,7 @@ public final class TlsDiagnosis {
   /**
    * If the server has not rejected the certificate within this time, we assume that it accepted it.
    */
-  private static final int REFUSAL_MS = 2_000;
+  private static final int REJECTION_MS = 2_000;
 
   private final String host;
   private final int port;
@@ -59,7 +59,7 @@ public final class TlsDiagnosis {
     try {
       handshake(socket).close();
     } catch (IOException e) {
-      if (!certificateRequested && !isAboutCertificate(e) && !isAlert(e)) {
+      if (!certificateRequested && !isCertificateFailure(e) && !isAlert(e)) {
         return null;
       }
     }
@@ -68,19 +68,19 @@ public final class TlsDiagnosis {
 
   private @Nullable String explainTls(Socket socket) {
     try (SSLSocket secure = handshake(socket)) {
-      secure.setSoTimeout(REFUSAL_MS);
-      return certificateRequested && secure.getInputStream().read() < 0 ? refusal() : null;
+      secure.setSoTimeout(REJECTION_MS);
+      return certificateRequested && secure.getInputStream().read() < 0 ? rejection() : null;
     } catch (SocketTimeoutException accepted) {
       return null;
     } catch (IOException e) {
-      if (isAboutCertificate(e)) {
+      if (isCertificateFailure(e)) {
         String reason = TlsFailures.reason(e);
         return reason.equals(ChainVerifier.UNKNOWN_CA)
             ? "the server's certificate is not signed by a trusted CA; specify its CA with --cacert"
             : "the server's certificate was rejected: " + reason;
       }
       if (certificateRequested) {
-        return refusal();
+        return rejection();
       }
       if (isAlert(e)) {
         return "TLS handshake failed: " + TlsFailures.reason(e);
@@ -89,11 +89,11 @@ public final class TlsDiagnosis {
     }
   }
 
-  private String refusal() {
+  private String rejection() {
     if (tls.key() == null) {
       return "the server requires a client certificate; specify --cert and --key";
     }
-    String invalid = tls.invalidity();
+    String invalid = tls.validityError();
     return invalid == null
         ? "the server rejected the client certificate in --cert; see the server log for the reason"
         : "the client certificate in --cert " + invalid;
@@ -129,14 +129,14 @@ public final class TlsDiagnosis {
     try (Socket socket = connect()) {
       String request = "GET /version HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      byte[] answer = socket.getInputStream().readNBytes(protocol.length());
-      return new String(answer, StandardCharsets.US_ASCII).equals(protocol);
+      byte[] response = socket.getInputStream().readNBytes(protocol.length());
+      return new String(response, StandardCharsets.US_ASCII).equals(protocol);
     } catch (IOException e) {
       return false;
     }
   }
 
-  private static boolean isAboutCertificate(Throwable failure) {
+  private static boolean isCertificateFailure(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CertificateException) {
         return true;

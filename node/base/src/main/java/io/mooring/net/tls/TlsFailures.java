@@ -58,7 +58,7 @@ public final class TlsFailures {
    * connection that merely closes or stalls during the handshake does not count, because the remote
    * side may be restarting.
    */
-  public static boolean isFault(Throwable failure) {
+  public static boolean isTlsError(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof GeneralSecurityException) {
         return true;

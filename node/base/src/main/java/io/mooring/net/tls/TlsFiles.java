@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads the keys, certificates and revocation lists for a {@link Tls}, and reloads them when the
- * files change.
+ * Loads the keys, certificates and revocation lists for a {@link TlsSupport}, and reloads them when
+ * the files change.
  *
  * <pre>
  *   files --every second--> key and trust managers <--each handshake-- listeners, connections
@@ -67,8 +67,8 @@ final class TlsFiles implements AutoCloseable {
 
   // Accessed by the constructor, and afterward by the reload thread.
   private Map<PemFile, String> contents;
-  private String refusal = "";
-  private int refusedChecks;
+  private String rejection = "";
+  private int rejectedChecks;
   private Instant nextExpiryWarning = Instant.MIN;
 
   /** The parsed file contents. */
@@ -108,7 +108,7 @@ final class TlsFiles implements AutoCloseable {
       save(config.selfSigned().directory(), unsaved);
     }
     if (!contents.isEmpty()) {
-      warnOfValidity();
+      logValidityWarnings();
       thread = new ThreadLoop("certificates", fatal);
       Periodic.of(thread, CHECK_INTERVAL_NS, this::refresh).start();
     }
@@ -160,21 +160,21 @@ final class TlsFiles implements AutoCloseable {
         LOG.info("reloaded TLS files: {}", changed(now));
         contents = now;
       }
-      refusal = "";
+      rejection = "";
     } catch (RuntimeException e) {
       String reason = String.valueOf(e.getMessage());
-      refusedChecks = reason.equals(refusal) ? refusedChecks + 1 : 1;
-      refusal = reason;
-      if (refusedChecks == 2) {
+      rejectedChecks = reason.equals(rejection) ? rejectedChecks + 1 : 1;
+      rejection = reason;
+      if (rejectedChecks == 2) {
         LOG.warn("failed to reload TLS files; keeping the previous ones: {}", reason);
       }
     }
-    warnOfValidity();
+    logValidityWarnings();
   }
 
   private void set(Parsed parsed) {
-    checkNoWorse(config.listener(), listenerKey, parsed.listener);
-    checkNoWorse(config.connection(), connectionKey, parsed.connection);
+    checkReplacementValid(config.listener(), listenerKey, parsed.listener);
+    checkReplacementValid(config.connection(), connectionKey, parsed.connection);
     if (listenerKey != null && parsed.listener != null) {
       listenerKey.set(parsed.listener);
     }
@@ -191,13 +191,13 @@ final class TlsFiles implements AutoCloseable {
   /**
    * Rejects a replacement certificate that is not currently valid, as long as the one in use is.
    */
-  private void checkNoWorse(
+  private void checkReplacementValid(
       @Nullable KeyFiles files, @Nullable ReloadableKeyManager used, @Nullable CertifiedKey next) {
     Instant now = clock.get();
     if (files != null
         && used != null
         && next != null
-        && CertifiedKey.invalidity(used.current().certificate(), now) == null) {
+        && CertifiedKey.validityError(used.current().certificate(), now) == null) {
       next.checkValid(files.certificate(), now);
     }
   }
@@ -215,7 +215,7 @@ final class TlsFiles implements AutoCloseable {
    * Warns once per day about certificates that are invalid or about to expire. As in etcd, these
    * don't prevent startup: the clock may not be set yet, and other URLs work without them.
    */
-  private void warnOfValidity() {
+  private void logValidityWarnings() {
     Instant now = clock.get();
     if (now.isAfter(nextExpiryWarning)) {
       List<String> warnings = validityWarnings();
@@ -249,7 +249,7 @@ final class TlsFiles implements AutoCloseable {
   private void addWarning(PemFile file, X509Certificate certificate, List<String> warnings) {
     Instant now = clock.get();
     Instant end = certificate.getNotAfter().toInstant();
-    String state = CertifiedKey.invalidity(certificate, now);
+    String state = CertifiedKey.validityError(certificate, now);
     if (state == null && now.isAfter(end.minus(EXPIRY_WARNING))) {
       state = "expires at " + end;
     }

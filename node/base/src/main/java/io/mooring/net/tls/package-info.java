@@ -1,7 +1,7 @@
 /**
  * TLS for client and peer URLs: loading certificates and keys from PEM files and reloading them on
  * change ({@link io.mooring.net.tls.TlsFiles}), verifying remote certificates, and issuing
- * certificates. Start with {@link Tls}.
+ * certificates. Start with {@link TlsSupport}.
  *
  * <p>Internal: not a supported API.
  */

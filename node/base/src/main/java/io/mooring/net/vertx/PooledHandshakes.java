@@ -47,13 +47,17 @@ public final class PooledHandshakes extends JdkSSLEngineOptions {
 
     @Override
     protected SslHandler newHandler(
-        ByteBufAllocator allocator, boolean startTls, Executor ofVertx) {
+        ByteBufAllocator allocator, boolean startTls, Executor vertxExecutor) {
       return super.newHandler(allocator, startTls, pool);
     }
 
     @Override
     protected SslHandler newHandler(
-        ByteBufAllocator allocator, String host, int port, boolean startTls, Executor ofVertx) {
+        ByteBufAllocator allocator,
+        String host,
+        int port,
+        boolean startTls,
+        Executor vertxExecutor) {
       return super.newHandler(allocator, host, port, startTls, pool);
     }
 

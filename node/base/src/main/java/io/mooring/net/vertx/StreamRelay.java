@@ -122,7 +122,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
             // The backend would close the connection after a few empty frames. The connection's
             // guard already limits them.
             if (hasBody && (last || data.isReadable())) {
-              stream.handOver(data.readableBytes());
+              stream.delegateFlowControl(data.readableBytes());
               toBackend.data(id, data.readableBytes(), last).writeBytes(data);
             }
           }
@@ -261,7 +261,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     public void onWindowUpdateRead(ChannelHandlerContext unused, int id, int bytes) {
       ServerStream stream = streams.get(id);
       if (stream != null) {
-        stream.giveWindow(bytes);
+        stream.creditReceiveWindow(bytes);
       } else if (id == 0) {
         connection.extendWindow(bytes);
       }

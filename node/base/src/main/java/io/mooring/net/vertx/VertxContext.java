@@ -32,7 +32,7 @@ public final class VertxContext {
   }
 
   /** Returns a promise whose future completes on the caller's context. */
-  public static <T> Promise<T> promiseOfCaller(Vertx vertx) {
+  public static <T> Promise<T> callerContextPromise(Vertx vertx) {
     return ((VertxInternal) vertx).promise();
   }
 

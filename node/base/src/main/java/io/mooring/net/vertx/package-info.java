@@ -15,8 +15,8 @@
  *   <li>{@code NettyChannel}: A pipeline's last handler is named {@code handler}. HTTP/2 uses
  *       Netty's {@code Http2ConnectionHandler}. Shutdown sends a {@code ShutdownEvent} through the
  *       pipeline. Tested by {@code ClientConnectionsTest}, {@code StopIT}.
- *   <li>{@code PooledHandshakes}, {@code GivenSslContext}: Vert.x creates each TLS handler from the
- *       context in the engine options. Tested by {@code TlsTest}.
+ *   <li>{@code PooledHandshakes}, {@code FixedSslContextOptions}: Vert.x creates each TLS handler
+ *       from the context in the engine options. Tested by {@code TlsSupportTest}.
  *   <li>{@code PrefaceSplitter}: Vert.x reports an HTTP/2 connection during the read that delivers
  *       the client's settings. Tested by {@code ServerConnectionTest}, {@code AbusiveClientsTest}.
  *   <li>{@code StreamRelay}: Vert.x writes whole frames, and honors settings that replace the

@@ -19,7 +19,7 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
 
   private Campaign(Raft raft) {
     this.raft = raft;
-    this.timeoutTicks = raft.drawElectionTicks();
+    this.timeoutTicks = raft.randomElectionTicks();
   }
 
   @Override
@@ -43,18 +43,18 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
     } else if (message instanceof Message.VoteReply reply
         && reply.preVote() == (kind() == Kind.PRE_CANDIDATE)) {
       Elections.learnCommitted(raft, reply);
-      voteReply(reply);
+      onVoteReply(reply);
     }
   }
 
   /** Handles a response to this campaign's vote requests. */
-  abstract void voteReply(Message.VoteReply reply);
+  abstract void onVoteReply(Message.VoteReply reply);
 
   /** Called when a quorum has granted its votes. */
-  abstract void won();
+  abstract void onWon();
 
   /** Records a vote. Only voters in the current configuration affect the result (R10, R22). */
-  final void count(long member, boolean granted) {
+  final void countVote(long member, boolean granted) {
     votes.putIfAbsent(member, granted);
     Quorum.Tally tally =
         raft.quorum()
@@ -62,7 +62,7 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
                 voter -> votes.getOrDefault(voter, false),
                 voter -> !votes.getOrDefault(voter, true));
     switch (tally) {
-      case WON -> won();
+      case WON -> onWon();
       case LOST -> raft.becomeFollower(raft.term(), 0);
       case OPEN -> {}
     }
@@ -81,7 +81,7 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
     /** Requests pre-votes from all voters. A sole voter wins immediately. */
     void begin() {
       Elections.requestVotes(raft, raft.term() + 1, true, false);
-      count(raft.memberId(), true);
+      countVote(raft.memberId(), true);
     }
 
     @Override
@@ -90,16 +90,16 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
     }
 
     @Override
-    void voteReply(Message.VoteReply reply) {
+    void onVoteReply(Message.VoteReply reply) {
       // A granted pre-vote carries the requested term. A rejection carries the sender's own term,
       // which cannot be higher than ours here.
       if (!reply.granted() || reply.term() == raft.term() + 1) {
-        count(reply.from(), reply.granted());
+        countVote(reply.from(), reply.granted());
       }
     }
 
     @Override
-    void won() {
+    void onWon() {
       raft.becomeCandidate(false);
     }
   }
@@ -126,14 +126,14 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
     }
 
     @Override
-    void voteReply(Message.VoteReply reply) {
-      count(reply.from(), reply.granted());
+    void onVoteReply(Message.VoteReply reply) {
+      countVote(reply.from(), reply.granted());
     }
 
     @Override
     public void persisted() {
       if (isDurable()) {
-        count(raft.memberId(), true);
+        countVote(raft.memberId(), true);
       }
     }
 
@@ -142,7 +142,7 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
      * another member in the same term.
      */
     @Override
-    void won() {
+    void onWon() {
       if (isDurable()) {
         raft.becomeLeader();
       }

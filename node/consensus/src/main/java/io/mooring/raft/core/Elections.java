@@ -26,7 +26,7 @@ final class Elections {
   }
 
   /** Responds to a vote request for the current term or a later one. */
-  static void answer(Raft raft, Message.VoteRequest request) {
+  static void handleVoteRequest(Raft raft, Message.VoteRequest request) {
     if (request.term() > raft.term()) {
       // A partitioned or removed member must not depose a leader that the others still follow (R15,
       // R20).
@@ -73,11 +73,11 @@ final class Elections {
   /**
    * Handles a message from an older term. Responding saves the sender from waiting for a timeout.
    */
-  static void answerOld(Raft raft, Message message) {
+  static void handleStaleMessage(Raft raft, Message message) {
     if (message instanceof Message.VoteRequest request) {
       reply(raft, request, false);
     } else if (message instanceof Message.Propose propose) {
-      raft.refuseAll(propose); // only the leader of the message's term may append it
+      raft.rejectAll(propose); // only the leader of the message's term may append it
     } else if (message instanceof Message.VoteReply reply && raft.role() instanceof Campaign) {
       learnCommitted(raft, reply); // a rejected pre-vote carries the voter's term, however old
     } else if (message.isFromLeader()) {
@@ -98,7 +98,7 @@ final class Elections {
    * the old leader as a voter, and needs its vote until it learns that the removal is committed.
    */
   static void learnCommitted(Raft raft, Message.VoteReply reply) {
-    if (raft.log().holds(reply.committed())) {
+    if (raft.log().contains(reply.committed())) {
       raft.commit(reply.committed().index());
     }
   }

@@ -7,7 +7,7 @@ import io.mooring.base.Check;
  * timeout starts an election. A learner never does (R22).
  *
  * <p>A follower sends at most one acknowledgement per turn, and only for durable entries. It
- * acknowledges {@code min(agreedIndex, persistedIndex)}, where {@code agreedIndex} is the highest
+ * acknowledges {@code min(matchIndex, persistedIndex)}, where {@code matchIndex} is the highest
  * index up to which its log is known to match the leader's (R11). It also commits those entries, up
  * to the index that the leader has {@linkplain Leader#announce announced}, without waiting for the
  * leader's commit index (R34).
@@ -24,9 +24,9 @@ final class Follower implements Role {
   private boolean leaderSeemsDown;
 
   /** Ticks until the leader's TimeoutNow request expires, or 0 if there is none. */
-  private int requestTicks;
+  private int timeoutNowTicks;
 
-  private long agreedIndex;
+  private long matchIndex;
   private long acknowledgedIndex;
 
   /**
@@ -45,7 +45,7 @@ final class Follower implements Role {
     this.raft = raft;
     this.log = raft.log();
     this.leaderId = leaderId;
-    this.timeoutTicks = raft.drawElectionTicks();
+    this.timeoutTicks = raft.randomElectionTicks();
   }
 
   @Override
@@ -80,7 +80,7 @@ final class Follower implements Role {
   @Override
   public void tick() {
     elapsedTicks++;
-    requestTicks = Math.max(0, requestTicks - 1);
+    timeoutNowTicks = Math.max(0, timeoutNowTicks - 1);
     if (elapsedTicks >= timeoutTicks) {
       elapsedTicks = 0;
       leaderId = 0;
@@ -102,13 +102,13 @@ final class Follower implements Role {
     leaderId = message.from();
     leaderSeemsDown = false;
     elapsedTicks = 0;
-    requestTicks = 0; // a leader that keeps sending has abandoned the transfer
+    timeoutNowTicks = 0; // a leader that keeps sending has abandoned the transfer
     switch (message.kind()) {
-      case APPEND_ENTRIES -> append((Message.AppendEntries) message);
-      case HEARTBEAT -> heartbeat((Message.Heartbeat) message);
-      case INSTALL_SNAPSHOT -> install((Message.InstallSnapshot) message);
+      case APPEND_ENTRIES -> handleAppend((Message.AppendEntries) message);
+      case HEARTBEAT -> handleHeartbeat((Message.Heartbeat) message);
+      case INSTALL_SNAPSHOT -> handleSnapshot((Message.InstallSnapshot) message);
       case TIMEOUT_NOW -> {
-        requestTicks = raft.config().electionTicks();
+        timeoutNowTicks = raft.config().electionTicks();
         campaignIfRequested();
       }
       case READ_INDEX_REPLY -> {
@@ -134,27 +134,27 @@ final class Follower implements Role {
    * after an election timeout, because that is when a leader abandons a transfer.
    */
   void campaignIfRequested() {
-    if (requestTicks > 0) {
+    if (timeoutNowTicks > 0) {
       raft.campaignInTransfer();
     }
   }
 
-  private void append(Message.AppendEntries append) {
+  private void handleAppend(Message.AppendEntries append) {
     if (raft.isInstalling()) {
       return;
     }
     EntryId previous = append.previous();
-    boolean held = log.holds(previous);
-    if (held || previous.index() < log.committedIndex()) {
+    boolean hasPrevious = log.contains(previous);
+    if (hasPrevious || previous.index() < log.committedIndex()) {
       LostEntriesException.checkLeader(
-          held || previous.index() < log.base().index(),
+          hasPrevious || previous.index() < log.base().index(),
           "the leader contradicts what is committed (R7)",
           previous.index());
-      take(append, held);
+      acceptAppend(append, hasPrevious);
     } else {
-      EntryId hint = log.lastNotAbove(previous.index(), previous.term());
+      EntryId hint = log.findConflictByTerm(previous.index(), previous.term());
       raft.send(
-          new Message.AppendRefused(
+          new Message.AppendRejected(
               raft.memberId(), leaderId, raft.term(), previous.index(), hint));
     }
   }
@@ -162,26 +162,26 @@ final class Follower implements Role {
   /**
    * Accepts an append.
    *
-   * @param held whether the in-memory log contains the preceding entry. If not, that entry was
-   *     applied and dropped long ago, and the append only makes this member report its position
+   * @param hasPrevious whether the in-memory log contains the preceding entry. If not, that entry
+   *     was applied and dropped long ago, and the append only makes this member report its position
    */
-  private void take(Message.AppendEntries append, boolean held) {
+  private void acceptAppend(Message.AppendEntries append, boolean hasPrevious) {
     if (append.last().index() > log.lastIndex()
         && log.backlogBytes() > raft.limits().maxBacklogBytes()) {
       return; // dropped because apply is too far behind; the leader will resend it (R28)
     }
-    if (held) {
+    if (hasPrevious) {
       log.merge(append.entries());
-      agreedIndex = Math.max(agreedIndex, append.last().index());
+      matchIndex = Math.max(matchIndex, append.last().index());
     }
     // Committed entries are in the log of every later leader (R7).
-    agreedIndex = Math.max(agreedIndex, log.committedIndex());
+    matchIndex = Math.max(matchIndex, log.committedIndex());
     announcedIndex = Math.max(announcedIndex, append.announcedIndex());
     ackDue |= !append.commitOnly();
-    raft.commit(Math.min(append.commitIndex(), agreedIndex));
+    raft.commit(Math.min(append.commitIndex(), matchIndex));
   }
 
-  private void heartbeat(Message.Heartbeat heartbeat) {
+  private void handleHeartbeat(Message.Heartbeat heartbeat) {
     leaderChecksLagLimits = heartbeat.checksLagLimits();
     raft.send(
         new Message.HeartbeatReply(raft.memberId(), leaderId, raft.term(), heartbeat.round()));
@@ -197,17 +197,17 @@ final class Follower implements Role {
     }
   }
 
-  private void install(Message.InstallSnapshot install) {
+  private void handleSnapshot(Message.InstallSnapshot install) {
     EntryId last = install.metadata().last();
     if (raft.isInstalling()) {
       return; // one at a time (R24)
     }
     if (last.index() <= log.committedIndex()) {
-      agreedIndex = Math.max(agreedIndex, log.committedIndex());
+      matchIndex = Math.max(matchIndex, log.committedIndex());
       ackDue = true;
-    } else if (log.holds(last)) {
+    } else if (log.contains(last)) {
       // The log already contains every entry in the snapshot. Only the commit index was behind.
-      agreedIndex = Math.max(agreedIndex, last.index());
+      matchIndex = Math.max(matchIndex, last.index());
       raft.commit(last.index());
       ackDue = true;
     } else {
@@ -218,9 +218,9 @@ final class Follower implements Role {
   /**
    * Schedules an acknowledgement that reports the new position after a snapshot has been installed.
    */
-  void installEnded() {
+  void onSnapshotInstalled() {
     if (leaderId != 0) {
-      agreedIndex = Math.max(agreedIndex, log.committedIndex());
+      matchIndex = Math.max(matchIndex, log.committedIndex());
       ackDue = true;
     }
   }
@@ -230,11 +230,11 @@ final class Follower implements Role {
     if (leaderId == 0) {
       return;
     }
-    long durable = Math.min(agreedIndex, log.persistedIndex());
+    long durable = Math.min(matchIndex, log.persistedIndex());
     raft.commit(Math.min(announcedIndex, durable));
     // If there is no new progress to report, the acknowledgement waits for the entries that are
     // still being written.
-    if (durable > acknowledgedIndex || (ackDue && durable == agreedIndex)) {
+    if (durable > acknowledgedIndex || (ackDue && durable == matchIndex)) {
       Check.that(
           durable <= log.persistedIndex(), "acknowledges what is not durable (R11)", durable);
       acknowledgedIndex = Math.max(acknowledgedIndex, durable);

@@ -29,7 +29,7 @@ final class Leader implements Role {
   private final long firstIndex;
 
   /** The next configuration change must wait until this index has been applied (R18). */
-  private long changesAfterIndex;
+  private long pendingConfigIndex;
 
   /** The highest index that has been {@linkplain #announce announced} to any follower. */
   private long announcedIndex;
@@ -50,8 +50,8 @@ final class Leader implements Role {
     this.log = raft.log();
     this.reads = new ReadIndexQueue(raft.limits().maxWaitingReads());
     this.firstIndex = log.lastIndex() + 1;
-    this.changesAfterIndex = log.lastIndex();
-    follow(raft.configuration());
+    this.pendingConfigIndex = log.lastIndex();
+    updateProgress(raft.configuration());
   }
 
   /**
@@ -142,7 +142,7 @@ final class Leader implements Role {
       return false;
     }
     if (transferee == 0) {
-      transferLeadershipTo(bestVoter());
+      transferLeadershipTo(mostUpToDateVoter());
     }
     return true;
   }
@@ -153,7 +153,7 @@ final class Leader implements Role {
    */
   private boolean isQuorumActive() {
     boolean active = raft.quorum().reached(this::isActive);
-    progress.values().forEach(Progress::takeActive);
+    progress.values().forEach(Progress::getAndResetActive);
     return active;
   }
 
@@ -177,7 +177,7 @@ final class Leader implements Role {
    * that was lost.
    */
   private void sendHeartbeats(boolean withLearners) {
-    long round = reads.begin(readIndex(), hasCommittedInTerm());
+    long round = reads.beginRound(readIndex(), hasCommittedInTerm());
     progress.forEach(
         (member, each) -> {
           if (member != raft.memberId() && (withLearners || raft.configuration().isVoter(member))) {
@@ -196,18 +196,18 @@ final class Leader implements Role {
     Progress from = progress.get(message.from());
     if (from == null) { // The sender was removed, or is not yet known to this member (R17).
       if (message instanceof Message.Propose propose) {
-        raft.refuseAll(propose);
+        raft.rejectAll(propose);
       }
       return;
     }
     from.messageReceived();
     switch (message.kind()) {
-      case APPENDED -> appended((Message.Appended) message, from);
-      case APPEND_REFUSED -> refused((Message.AppendRefused) message, from);
+      case APPENDED -> handleAppended((Message.Appended) message, from);
+      case APPEND_REFUSED -> handleAppendRejected((Message.AppendRejected) message, from);
       case HEARTBEAT_REPLY ->
           reads.acknowledged(message.from(), ((Message.HeartbeatReply) message).round());
-      case PROPOSE -> forwarded((Message.Propose) message);
-      case READ_INDEX -> followerRead((Message.ReadIndex) message, from);
+      case PROPOSE -> handleForwardedProposals((Message.Propose) message);
+      case READ_INDEX -> handleReadIndex((Message.ReadIndex) message, from);
       case VOTE_REPLY -> {} // the election is over
       case APPEND_ENTRIES,
           HEARTBEAT,
@@ -220,7 +220,7 @@ final class Leader implements Role {
     }
   }
 
-  private void appended(Message.Appended message, Progress from) {
+  private void handleAppended(Message.Appended message, Progress from) {
     if (message.matchIndex() > log.lastIndex()) {
       return; // malformed: no member can have an entry that was never sent (B90)
     }
@@ -233,67 +233,67 @@ final class Leader implements Role {
     }
   }
 
-  private void refused(Message.AppendRefused message, Progress from) {
+  private void handleAppendRejected(Message.AppendRejected message, Progress from) {
     EntryId hint = message.hint();
     long agreesAt =
-        hint.term() == 0 ? hint.index() : log.lastNotAbove(hint.index(), hint.term()).index();
-    from.refused(message.refusedIndex(), agreesAt, log.base().index());
+        hint.term() == 0 ? hint.index() : log.findConflictByTerm(hint.index(), hint.term()).index();
+    from.rejected(message.rejectedIndex(), agreesAt, log.base().index());
   }
 
   // Proposals.
 
   /** Appends proposals in order, stopping at the first one that is rejected. */
-  Proposed propose(List<ProposedEntry> payloads) {
+  ProposeResult propose(List<ProposedEntry> payloads) {
     int taken = 0;
     for (ProposedEntry payload : payloads) {
-      Refusal refusal = propose(payload);
-      if (refusal != null) {
-        return new Proposed(taken, refusal);
+      Rejection rejection = propose(payload);
+      if (rejection != null) {
+        return new ProposeResult(taken, rejection);
       }
       taken++;
     }
-    return new Proposed(taken, null);
+    return new ProposeResult(taken, null);
   }
 
   /**
    * Appends a follower's proposals. A rejection also applies to all later proposals in the message,
    * unless the reason is STALE.
    */
-  private void forwarded(Message.Propose message) {
+  private void handleForwardedProposals(Message.Propose message) {
     List<ProposedEntry> payloads = message.payloads();
     for (int i = 0; i < payloads.size(); i++) {
-      Refusal refusal = propose(payloads.get(i));
-      if (refusal == Refusal.STALE) {
-        raft.refuse(message, i, 1, refusal);
-      } else if (refusal != null) {
-        raft.refuse(message, i, payloads.size() - i, refusal);
+      Rejection rejection = propose(payloads.get(i));
+      if (rejection == Rejection.STALE) {
+        raft.reject(message, i, 1, rejection);
+      } else if (rejection != null) {
+        raft.reject(message, i, payloads.size() - i, rejection);
         return;
       }
     }
   }
 
-  private @Nullable Refusal propose(ProposedEntry payload) {
+  private @Nullable Rejection propose(ProposedEntry payload) {
     if (transferee != 0) {
-      return Refusal.IN_TRANSFER;
+      return Rejection.IN_TRANSFER;
     }
     if (payload.data().length > raft.limits().maxEntryBytes()) {
-      return Refusal.TOO_LARGE;
+      return Rejection.TOO_LARGE;
     }
     long size = payload.sizeBytes();
     if (exceeds(log.uncommittedBytes(), size, raft.limits().maxUncommittedBytes())
         || exceeds(log.backlogBytes(), size, raft.limits().maxBacklogBytes())) {
-      return Refusal.FULL;
+      return Rejection.FULL;
     }
     LagLimit limit = payload.lagLimit();
     if (limit != null && !log.isWithin(limit)) {
-      return Refusal.STALE;
+      return Rejection.STALE;
     }
     if (payload.kind() == Entry.Kind.CONFIG) {
-      Refusal refusal = mayChange(ConfigChange.decode(payload.data()));
-      if (refusal != null) {
-        return refusal;
+      Rejection rejection = checkConfigChange(ConfigChange.decode(payload.data()));
+      if (rejection != null) {
+        return rejection;
       }
-      changesAfterIndex = log.lastIndex() + 1;
+      pendingConfigIndex = log.lastIndex() + 1;
     }
     appendEntry(payload.kind(), payload.data());
     return null;
@@ -309,16 +309,16 @@ final class Leader implements Role {
    * reach configurations whose quorums do not overlap, and both could commit (the Raft membership
    * change bug that was found in 2015).
    */
-  private @Nullable Refusal mayChange(@Nullable ConfigChange change) {
+  private @Nullable Rejection checkConfigChange(@Nullable ConfigChange change) {
     if (change == null || raft.configuration().after(change) == null) {
-      return Refusal.CHANGE_INVALID;
+      return Rejection.CHANGE_INVALID;
     }
-    return changeIsPending() || !hasCommittedInTerm() ? Refusal.CHANGE_PENDING : null;
+    return isConfigChangePending() || !hasCommittedInTerm() ? Rejection.CHANGE_PENDING : null;
   }
 
   /** Whether the next configuration change must wait for entries to be applied. */
-  boolean changeIsPending() {
-    return log.appliedIndex() < changesAfterIndex;
+  boolean isConfigChangePending() {
+    return log.appliedIndex() < pendingConfigIndex;
   }
 
   private void appendEntry(Entry.Kind kind, byte[] data) {
@@ -355,7 +355,7 @@ final class Leader implements Role {
    * the request proves what its response to a heartbeat would. It proves nothing about any other
    * read, because it may have been delayed.
    */
-  private void followerRead(Message.ReadIndex request, Progress from) {
+  private void handleReadIndex(Message.ReadIndex request, Progress from) {
     from.setAcceptsAnnouncements(request.acceptsAnnouncements());
     if (!request.acceptsAnnouncements() && announcedIndex > log.committedIndex()) {
       return; // the follower will retry, and nothing more is announced in the meantime
@@ -369,10 +369,10 @@ final class Leader implements Role {
   }
 
   private void confirmReads() {
-    if (reads.hasArrived() && hasCommittedInTerm()) {
+    if (reads.hasReadsAwaitingRound() && hasCommittedInTerm()) {
       sendHeartbeats(false);
     }
-    for (ReadIndexQueue.Round round : reads.confirmed(raft.quorum(), raft.memberId())) {
+    for (ReadIndexQueue.Round round : reads.takeConfirmed(raft.quorum(), raft.memberId())) {
       for (ReadIndexQueue.Read read : round.reads()) {
         confirm(read, round.index());
       }
@@ -415,14 +415,14 @@ final class Leader implements Role {
    * stalled.
    */
   void nominateSuccessor() {
-    long best = bestVoter();
+    long best = mostUpToDateVoter();
     if (best != 0) {
       raft.send(new Message.TimeoutNow(raft.memberId(), best, raft.term()));
     }
   }
 
   /** Returns the other voter with the highest match index, or 0 if there is none. */
-  private long bestVoter() {
+  private long mostUpToDateVoter() {
     long best = 0;
     for (long voter : raft.configuration().voters()) {
       if (voter != raft.memberId() && (best == 0 || matchIndex(voter) > matchIndex(best))) {
@@ -446,11 +446,11 @@ final class Leader implements Role {
   void logRead(LogRead read, EntryId previous, List<Entry> entries) {
     long member = read.memberId();
     Progress to = progress.get(member);
-    if (to == null || !to.readEnded(read.previousIndex())) {
+    if (to == null || !to.diskReadFinished(read.previousIndex())) {
       return; // the member was removed, or now needs different entries
     }
     if (entries.isEmpty()) {
-      needsSnapshot(member, to);
+      sendSnapshot(member, to);
     } else {
       // If the in-flight window is full, send an empty append, whose response reveals what was
       // lost.
@@ -462,12 +462,12 @@ final class Leader implements Role {
    * Returns the lowest index that any other member is missing, or {@link Long#MAX_VALUE} if there
    * are no other members.
    */
-  long firstLackingIndex() {
+  long firstMissingIndex() {
     long first = Long.MAX_VALUE;
     for (long member : raft.configuration().members()) {
       if (member != raft.memberId()) {
         Progress each = progress.get(member);
-        first = Math.min(first, each == null ? 1 : each.firstLackingIndex());
+        first = Math.min(first, each == null ? 1 : each.firstMissingIndex());
       }
     }
     return first;
@@ -508,7 +508,7 @@ final class Leader implements Role {
   public void persisted() {
     Progress own = progress.get(raft.memberId());
     if (own != null) {
-      own.persistedHere(log.persistedIndex());
+      own.persistedLocally(log.persistedIndex());
       advanceCommit();
     }
   }
@@ -538,7 +538,7 @@ final class Leader implements Role {
   private long announce(long member) {
     boolean announces =
         log.persistedIndex() > log.committedIndex()
-            && !changeIsPending()
+            && !isConfigChangePending()
             && completesQuorum(member)
             && raft.configuration().voters().size() > 2
             && allAcceptAnnouncements();
@@ -560,7 +560,7 @@ final class Leader implements Role {
   }
 
   /** Updates the set of tracked members after a configuration has taken effect. */
-  void follow(Configuration configuration) {
+  void updateProgress(Configuration configuration) {
     progress.keySet().removeIf(member -> !configuration.contains(member));
     for (long member : configuration.members()) {
       progress.computeIfAbsent(
@@ -574,15 +574,15 @@ final class Leader implements Role {
   /**
    * Recomputes the commit index after a configuration change, which may have changed the quorum.
    */
-  void recount() {
+  void recomputeCommitIndex() {
     persisted();
   }
 
   /** Proposes leaving a joint configuration as soon as that is allowed. */
   private void leaveJoint() {
-    boolean mayLeave = !changeIsPending() && hasCommittedInTerm();
+    boolean mayLeave = !isConfigChangePending() && hasCommittedInTerm();
     if (raft.configuration().isJoint() && mayLeave && transferee == 0) {
-      changesAfterIndex = log.lastIndex() + 1;
+      pendingConfigIndex = log.lastIndex() + 1;
       appendEntry(Entry.Kind.CONFIG, ConfigChange.LEAVE.encode());
     }
   }
@@ -632,9 +632,9 @@ final class Leader implements Role {
     long previous = to.nextIndex() - 1;
     if (previous < log.base().index()) {
       if (!raft.isOnDisk(previous)) {
-        needsSnapshot(member, to);
+        sendSnapshot(member, to);
       } else if (!to.isReading()) {
-        to.reads();
+        to.diskReadStarted();
         // A probe may be rejected, so it needs only one entry. Everything before the in-memory
         // window has been applied, so no other leader can replace what is read.
         long bytes = to.state() == Progress.State.PROBE ? 1 : raft.limits().maxMessageBytes();
@@ -643,12 +643,12 @@ final class Leader implements Role {
       return;
     }
     List<Entry> entries =
-        to.maySend() ? log.from(to.nextIndex(), raft.limits().maxMessageBytes()) : List.of();
+        to.maySend() ? log.entriesFrom(to.nextIndex(), raft.limits().maxMessageBytes()) : List.of();
     send(member, to, log.idAt(previous), entries, probes);
   }
 
-  private void needsSnapshot(long member, Progress to) {
-    to.needsSnapshot(log.appliedIndex());
+  private void sendSnapshot(long member, Progress to) {
+    to.becomeSnapshot(log.appliedIndex());
     raft.sendSnapshot(member);
   }
 

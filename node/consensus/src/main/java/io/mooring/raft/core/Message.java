@@ -171,11 +171,11 @@ public sealed interface Message {
   /**
    * Rejects an append because the sender's log does not contain the preceding entry.
    *
-   * @param refusedIndex the index of that missing entry
+   * @param rejectedIndex the index of that missing entry
    * @param hint the sender's last entry that may match the leader's log. Neither its index nor its
    *     term is higher than the missing entry's
    */
-  record AppendRefused(long from, long to, long term, long refusedIndex, EntryId hint)
+  record AppendRejected(long from, long to, long term, long rejectedIndex, EntryId hint)
       implements Message {
     @Override
     public Kind kind() {
@@ -184,7 +184,7 @@ public sealed interface Message {
 
     @Override
     public boolean isWellFormed() {
-      return term > 0 && hint.index() >= 0 && hint.index() <= refusedIndex && hint.term() <= term;
+      return term > 0 && hint.index() >= 0 && hint.index() <= rejectedIndex && hint.term() <= term;
     }
   }
 
@@ -355,13 +355,13 @@ public sealed interface Message {
 
   /**
    * Reports proposals that the sender has not appended and never will. Valid regardless of the
-   * term. See {@link Raft#refuse}.
+   * term. See {@link Raft#reject}.
    *
    * @param firstNumber the number of the first rejected proposal
    * @param count how many consecutively numbered proposals were rejected
    */
-  record ProposalsRefused(
-      long from, long to, long term, long firstNumber, int count, Refusal refusal)
+  record ProposalsRejected(
+      long from, long to, long term, long firstNumber, int count, Rejection rejection)
       implements Message {
 
     /** More proposals than any {@link Propose} carries. */

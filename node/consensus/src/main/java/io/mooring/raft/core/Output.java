@@ -42,7 +42,7 @@ final class Output {
   private List<ReadState> reads = new ArrayList<>();
   private List<Long> snapshotRecipients = new ArrayList<>();
   private List<LogRead> logReads = new ArrayList<>();
-  private List<Message.ProposalsRefused> refused = new ArrayList<>();
+  private List<Message.ProposalsRejected> rejected = new ArrayList<>();
   private @Nullable SoftState reportedSoftState;
 
   Output(RaftLog log, HardState durable) {
@@ -68,16 +68,16 @@ final class Output {
    * Sends a rejection without waiting for the disk, because it depends on nothing that a crash
    * could undo.
    */
-  void refuse(Message.ProposalsRefused refusal) {
-    outbox.ready.add(refusal);
+  void reject(Message.ProposalsRejected rejection) {
+    outbox.ready.add(rejection);
   }
 
   /**
    * Records that the leader rejected some of this member's proposals. The record survives role
    * changes.
    */
-  void refused(Message.ProposalsRefused refusal) {
-    refused.add(refusal);
+  void rejected(Message.ProposalsRejected rejection) {
+    rejected.add(rejection);
   }
 
   void confirmRead(ReadState read) {
@@ -112,7 +112,7 @@ final class Output {
   }
 
   /** Whether the log may be restarted: no append is in flight, and none will be handed out. */
-  boolean isAtRest() {
+  boolean canRestartLog() {
     return frozen && inFlight == null;
   }
 
@@ -155,9 +155,9 @@ final class Output {
     List<ReadState> confirmed = reads.isEmpty() ? List.of() : reads;
     List<LogRead> older = logReads.isEmpty() ? List.of() : logReads;
     List<Long> recipients = snapshotRecipients.isEmpty() ? List.of() : snapshotRecipients;
-    List<Message.ProposalsRefused> refusals = refused.isEmpty() ? List.of() : refused;
+    List<Message.ProposalsRejected> rejections = rejected.isEmpty() ? List.of() : rejected;
     reads = reads.isEmpty() ? reads : new ArrayList<>();
-    refused = refused.isEmpty() ? refused : new ArrayList<>();
+    rejected = rejected.isEmpty() ? rejected : new ArrayList<>();
     logReads = logReads.isEmpty() ? logReads : new ArrayList<>();
     snapshotRecipients = snapshotRecipients.isEmpty() ? snapshotRecipients : new ArrayList<>();
     SoftState changed = softState.equals(reportedSoftState) ? null : softState;
@@ -168,7 +168,7 @@ final class Output {
         outbox.take(),
         committed,
         confirmed,
-        refusals,
+        rejections,
         older,
         recipients,
         toInstall,
@@ -183,14 +183,14 @@ final class Output {
     Check.that(hardState.term() >= writtenHardState.term(), "term fell (R2)", hardState.term());
     writtenHardState = hardState;
     List<Entry> entries = log.takeUnwritten();
-    inFlight = new Persisted(hardState, log.lastTaken());
+    inFlight = new Persisted(hardState, log.lastAppending());
     // The recorded commit index never exceeds the entries on disk, because a group is written
     // atomically. It must not be any lower than this either (R18). A member with two configuration
     // changes on disk must also have recorded that the first is committed, which the leader knew
     // when it proposed the second. If it restarted without that knowledge, it would campaign with
     // the configuration from before both changes, whose quorums might not overlap with those after
     // them.
-    long commitIndex = Math.min(log.committedIndex(), log.lastTaken().index());
+    long commitIndex = Math.min(log.committedIndex(), log.lastAppending().index());
     writtenCommitIndex = commitIndex;
     return new Append(hardStateChanged ? hardState : null, entries, commitIndex, inFlight);
   }

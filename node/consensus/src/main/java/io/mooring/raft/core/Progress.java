@@ -31,7 +31,7 @@ final class Progress {
   private boolean probeInFlight;
 
   /** Index of the entry before those being read from disk, or {@link #NO_READ}. */
-  private long readsBehind = NO_READ;
+  private long diskReadPreviousIndex = NO_READ;
 
   private static final long NO_READ = -1;
 
@@ -39,7 +39,7 @@ final class Progress {
    * How many entries the next probe backs off, once probing goes past the start of the in-memory
    * window.
    */
-  private long stepBack = 1;
+  private long probeBackoff = 1;
 
   /**
    * The highest index that the member can commit once everything sent so far has arrived and is
@@ -60,13 +60,13 @@ final class Progress {
    * Number of quorum checks that an unresponsive snapshot recipient may miss before the leader
    * stops retaining the log for it.
    */
-  private static final int PATIENCE_CHECKS = 60;
+  private static final int RETENTION_CHECKS = 60;
 
   /**
-   * Counts down from {@link #PATIENCE_CHECKS}. It is 0 unless the member is catching up after a
+   * Counts down from {@link #RETENTION_CHECKS}. It is 0 unless the member is catching up after a
    * snapshot.
    */
-  private int patienceChecks;
+  private int retentionChecksLeft;
 
   /** The last snapshot for this member covers at least the entries up to this index. */
   private long snapshotIndex;
@@ -122,7 +122,7 @@ final class Progress {
   }
 
   /** For the leader's own progress: records that its log is durable up to {@code index}. */
-  void persistedHere(long index) {
+  void persistedLocally(long index) {
     Check.that(index >= matchIndex, "match index fell (R9)", index, matchIndex);
     matchIndex = index;
     nextIndex = index + 1;
@@ -156,20 +156,20 @@ final class Progress {
   }
 
   /** Records that the member's next entries are being read from disk. */
-  void reads() {
-    readsBehind = nextIndex - 1;
+  void diskReadStarted() {
+    diskReadPreviousIndex = nextIndex - 1;
   }
 
   boolean isReading() {
-    return readsBehind == nextIndex - 1;
+    return diskReadPreviousIndex == nextIndex - 1;
   }
 
   /** Completes a disk read, and returns whether its entries are still the ones to send next. */
-  boolean readEnded(long previousIndex) {
-    if (!isReading() || previousIndex != readsBehind) {
+  boolean diskReadFinished(long previousIndex) {
+    if (!isReading() || previousIndex != diskReadPreviousIndex) {
       return false;
     }
-    readsBehind = NO_READ;
+    diskReadPreviousIndex = NO_READ;
     return state != State.SNAPSHOT;
   }
 
@@ -178,15 +178,15 @@ final class Progress {
    *
    * @param appliedIndex the leader's current applied index; the snapshot is taken later
    */
-  void needsSnapshot(long appliedIndex) {
+  void becomeSnapshot(long appliedIndex) {
     become(State.SNAPSHOT);
     needsLogAfterSnapshot = true;
-    patienceChecks = PATIENCE_CHECKS;
+    retentionChecksLeft = RETENTION_CHECKS;
     snapshotIndex = appliedIndex;
   }
 
   /** The first index that the member has not acknowledged and will not receive in a snapshot. */
-  long firstLackingIndex() {
+  long firstMissingIndex() {
     return Math.max(matchIndex, snapshotIndex) + 1;
   }
 
@@ -219,16 +219,16 @@ final class Progress {
   /**
    * Handles a rejected append, whose preceding entry is missing from the member's log.
    *
-   * @param refusedIndex the index of that entry
+   * @param rejectedIndex the index of that entry
    * @param agreesAt the last index at which the logs may match
    * @param windowBase the last index that is no longer in memory
    * @return false if the rejection was for an outdated append, and was ignored
    */
-  boolean refused(long refusedIndex, long agreesAt, long windowBase) {
+  boolean rejected(long rejectedIndex, long agreesAt, long windowBase) {
     boolean current =
         switch (state) {
-          case REPLICATE -> refusedIndex > matchIndex && refusedIndex < nextIndex;
-          case PROBE -> refusedIndex == nextIndex - 1;
+          case REPLICATE -> rejectedIndex > matchIndex && rejectedIndex < nextIndex;
+          case PROBE -> rejectedIndex == nextIndex - 1;
           case SNAPSHOT -> false;
         };
     if (!current) {
@@ -237,9 +237,9 @@ final class Progress {
     become(State.PROBE);
     // Before the in-memory window the terms are unknown and each probe needs a disk read, so back
     // off exponentially.
-    long step = agreesAt < windowBase ? stepBack : 1;
-    stepBack = agreesAt < windowBase ? 2 * stepBack : 1;
-    nextIndex = Math.max(matchIndex, Math.min(agreesAt, refusedIndex - step)) + 1;
+    long step = agreesAt < windowBase ? probeBackoff : 1;
+    probeBackoff = agreesAt < windowBase ? 2 * probeBackoff : 1;
+    nextIndex = Math.max(matchIndex, Math.min(agreesAt, rejectedIndex - step)) + 1;
     return true;
   }
 
@@ -311,12 +311,12 @@ final class Progress {
    * cheap compared with another snapshot, so this outlasts a pause or restart of the member.
    */
   boolean isSnapshotRecipient() {
-    return state == State.SNAPSHOT || patienceChecks > 0;
+    return state == State.SNAPSHOT || retentionChecksLeft > 0;
   }
 
   /** Records that the whole log has been sent. */
   void caughtUp() {
-    patienceChecks = 0;
+    retentionChecksLeft = 0;
     needsLogAfterSnapshot = false;
   }
 
@@ -324,13 +324,14 @@ final class Progress {
    * Resets the activity flag at a quorum check, and returns whether a message arrived since the
    * previous check.
    */
-  boolean takeActive() {
+  boolean getAndResetActive() {
     boolean was = active;
     active = false;
     // A member that becomes responsive again may resume its snapshot.
     needsLogAfterSnapshot = was && (needsLogAfterSnapshot || state == State.SNAPSHOT);
     if (isSnapshotRecipient()) {
-      patienceChecks = was || state == State.SNAPSHOT ? PATIENCE_CHECKS : patienceChecks - 1;
+      retentionChecksLeft =
+          was || state == State.SNAPSHOT ? RETENTION_CHECKS : retentionChecksLeft - 1;
     }
     return was;
   }
@@ -343,7 +344,7 @@ final class Progress {
     state = next;
     inflight.clear();
     probeInFlight = false;
-    readsBehind = NO_READ;
+    diskReadPreviousIndex = NO_READ;
     nextIndex = matchIndex + 1;
     // In-flight appends may have been lost, so resend the commit index.
     commitSent = 0;

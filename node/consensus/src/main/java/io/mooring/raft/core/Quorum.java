@@ -40,11 +40,11 @@ final class Quorum {
   }
 
   /** Returns the result of a vote, given the responses so far. */
-  Tally tally(LongPredicate granted, LongPredicate refused) {
+  Tally tally(LongPredicate granted, LongPredicate rejected) {
     if (reached(granted)) {
       return Tally.WON;
     }
-    return reached(voter -> !refused.test(voter)) ? Tally.OPEN : Tally.LOST;
+    return reached(voter -> !rejected.test(voter)) ? Tally.OPEN : Tally.LOST;
   }
 
   private static long committed(long[] members, LongUnaryOperator matchOf) {

@@ -95,23 +95,23 @@ public final class Raft {
         || !message.isWellFormed()) {
       return; // R17, B90
     }
-    if (message instanceof Message.ProposalsRefused refused) {
-      output.refused(refused);
+    if (message instanceof Message.ProposalsRejected rejected) {
+      output.rejected(rejected);
       return;
     }
     if (message.term() < hardState.term()) {
-      Elections.answerOld(this, message);
+      Elections.handleStaleMessage(this, message);
       return;
     }
     if (message instanceof Message.VoteRequest request) {
-      Elections.answer(this, request);
+      Elections.handleVoteRequest(this, request);
       return;
     }
     if (message.term() > hardState.term() && !message.isPreVote()) {
       becomeFollower(message.term(), 0);
     }
     if (message instanceof Message.Propose propose && !(role instanceof Leader)) {
-      refuseAll(propose);
+      rejectAll(propose);
       return;
     }
     role.step(message);
@@ -143,7 +143,7 @@ public final class Raft {
    * @return how many commands were accepted, from the start of the list, and why the next was
    *     rejected
    */
-  public Proposed propose(long firstNumber, List<ProposedEntry> payloads) {
+  public ProposeResult propose(long firstNumber, List<ProposedEntry> payloads) {
     return role instanceof Leader leader
         ? leader.propose(payloads)
         : forward(firstNumber, payloads);
@@ -155,9 +155,9 @@ public final class Raft {
    * @param number as for {@link #propose}
    * @return null if the proposal was accepted
    */
-  public @Nullable Refusal proposeConfChange(long number, ConfigChange change) {
+  public @Nullable Rejection proposeConfChange(long number, ConfigChange change) {
     return propose(number, List.of(new ProposedEntry(Entry.Kind.CONFIG, change.encode())))
-        .refusal();
+        .rejection();
   }
 
   /**
@@ -169,14 +169,14 @@ public final class Raft {
    *     value after each restart, so that a late response to another request never matches
    * @return null if the request was accepted
    */
-  public @Nullable Refusal readIndex(long context) {
+  public @Nullable Rejection readIndex(long context) {
     Check.that(context > lastReadContext, "context used before (R13)", context, lastReadContext);
     lastReadContext = context;
     if (role instanceof Leader leader) {
-      return leader.read(context) ? null : Refusal.FULL;
+      return leader.read(context) ? null : Rejection.FULL;
     }
     if (role.leaderId() == 0) {
-      return Refusal.NO_LEADER;
+      return Rejection.NO_LEADER;
     }
     send(new Message.ReadIndex(config.memberId(), role.leaderId(), term(), context));
     return null;
@@ -189,12 +189,12 @@ public final class Raft {
    *
    * @return null if the transfer has started
    */
-  public @Nullable Refusal transferLeadership(long memberId) {
+  public @Nullable Rejection transferLeadership(long memberId) {
     if (!(role instanceof Leader leader)) {
-      return Refusal.NOT_LEADER;
+      return Rejection.NOT_LEADER;
     }
     if (!configuration.isVoter(memberId)) {
-      return Refusal.NOT_VOTER;
+      return Rejection.NOT_VOTER;
     }
     leader.transferLeadershipTo(memberId);
     return null;
@@ -241,7 +241,7 @@ public final class Raft {
    *
    * @param previousIndex the index of the entry before the oldest one on disk
    */
-  public void logBegins(long previousIndex) {
+  public void reportLogStart(long previousIndex) {
     logBaseIndex = previousIndex;
   }
 
@@ -278,7 +278,7 @@ public final class Raft {
     if (role instanceof Leader leader && leader.isSendingSnapshot()) {
       return limits().retainedDuringSnapshotBytes();
     }
-    return readsFromDisk() ? limits().retainedBesideDiskBytes() : limits().retainedBytes();
+    return readsFromDisk() ? limits().retainedWithDiskReadsBytes() : limits().retainedBytes();
   }
 
   private boolean readsFromDisk() {
@@ -306,10 +306,10 @@ public final class Raft {
 
   /**
    * Reports that the snapshot is loaded and about to replace the live state. No append is handed
-   * out until {@link #installed}, so that the log can be restarted once the in-flight append has
-   * completed.
+   * out until {@link #snapshotInstalled}, so that the log can be restarted once the in-flight
+   * append has completed.
    */
-  public void loaded(SnapshotMetadata snapshot) {
+  public void snapshotLoaded(SnapshotMetadata snapshot) {
     output.freeze(snapshot);
   }
 
@@ -317,9 +317,9 @@ public final class Raft {
    * Reports that the snapshot is now the state machine's durable state, and that the log starts
    * after it.
    */
-  public void installed(SnapshotMetadata snapshot) {
+  public void snapshotInstalled(SnapshotMetadata snapshot) {
     EntryId last = snapshot.last();
-    Check.that(output.isAtRest(), "the log restarted during an append (R24)", last.index());
+    Check.that(output.canRestartLog(), "the log restarted during an append (R24)", last.index());
     Check.that(last.term() <= hardState.term(), "snapshot of a term above ours (R6)", last.term());
     output.endInstall(snapshot);
     log.restart(last);
@@ -328,7 +328,7 @@ public final class Raft {
     }
     reconfigure(snapshot.configuration());
     if (role instanceof Follower follower) {
-      follower.installEnded();
+      follower.onSnapshotInstalled();
     }
   }
 
@@ -342,22 +342,22 @@ public final class Raft {
    * its proposals when it applies them. Stops at the first proposal that is too large for any
    * leader, or has a {@link LagLimit} that this leader might ignore.
    */
-  private Proposed forward(long firstNumber, List<ProposedEntry> payloads) {
+  private ProposeResult forward(long firstNumber, List<ProposedEntry> payloads) {
     if (role.leaderId() == 0) {
-      return new Proposed(0, Refusal.NO_LEADER);
+      return new ProposeResult(0, Rejection.NO_LEADER);
     }
     List<ProposedEntry> part = new ArrayList<>();
     long bytes = 0;
     int taken = 0;
-    Refusal refusal = null;
+    Rejection rejection = null;
     for (ProposedEntry payload : payloads) {
       if (payload.data().length > limits().maxEntryBytes()) {
-        refusal = Refusal.TOO_LARGE;
+        rejection = Rejection.TOO_LARGE;
         break;
       }
       if (payload.lagLimit() != null
           && !(role instanceof Follower follower && follower.leaderChecksLagLimits())) {
-        refusal = Refusal.STALE;
+        rejection = Rejection.STALE;
         break;
       }
       if (!part.isEmpty() && bytes + payload.sizeBytes() > limits().maxMessageBytes()) {
@@ -374,7 +374,7 @@ public final class Raft {
       long number = firstNumber + taken - part.size();
       send(new Message.Propose(memberId(), role.leaderId(), term(), number, part));
     }
-    return new Proposed(taken, refusal);
+    return new ProposeResult(taken, rejection);
   }
 
   /**
@@ -392,17 +392,17 @@ public final class Raft {
    *
    * @param first the position of the first rejected proposal in the message
    */
-  void refuse(Message.Propose propose, int first, int count, Refusal refusal) {
+  void reject(Message.Propose propose, int first, int count, Rejection rejection) {
     long durableTerm = durableHardState().term(); // any term will do, as long as it is durable
     if (propose.firstNumber() > 0 && count > 0 && durableTerm > 0) {
-      output.refuse(
-          new Message.ProposalsRefused(
+      output.reject(
+          new Message.ProposalsRejected(
               memberId(),
               propose.from(),
               durableTerm,
               propose.firstNumber() + first,
               count,
-              refusal));
+              rejection));
     }
   }
 
@@ -410,8 +410,8 @@ public final class Raft {
    * Rejects every proposal in a message, because this member is not the leader that the sender
    * addressed.
    */
-  void refuseAll(Message.Propose propose) {
-    refuse(propose, 0, propose.payloads().size(), Refusal.NOT_LEADER);
+  void rejectAll(Message.Propose propose) {
+    reject(propose, 0, propose.payloads().size(), Rejection.NOT_LEADER);
   }
 
   // Output.
@@ -482,8 +482,8 @@ public final class Raft {
    * The lowest index that any other member is missing. Returns {@link Long#MAX_VALUE} unless this
    * member is the leader, because only the leader tracks the others' progress.
    */
-  public long firstLackingIndex() {
-    return role instanceof Leader leader ? leader.firstLackingIndex() : Long.MAX_VALUE;
+  public long firstMissingIndex() {
+    return role instanceof Leader leader ? leader.firstMissingIndex() : Long.MAX_VALUE;
   }
 
   /**
@@ -519,7 +519,8 @@ public final class Raft {
    * configuration change.
    */
   public boolean waitsForApply() {
-    return log.holdsBack() || role instanceof Leader leader && leader.changeIsPending();
+    return log.isBlockedOnApply()
+        || role instanceof Leader leader && leader.isConfigChangePending();
   }
 
   /** Whether a received snapshot is being installed or waiting to be. */
@@ -565,13 +566,13 @@ public final class Raft {
       // Term and vote are one value, so a new term clears the old vote in the same write (R3).
       hardState = new HardState(term, 0);
     }
-    change(new Follower(this, leaderId));
+    setRole(new Follower(this, leaderId));
   }
 
   private void becomePreCandidate() {
     HardState before = hardState;
     Campaign.PreCandidate next = new Campaign.PreCandidate(this);
-    change(next);
+    setRole(next);
     Check.that(hardState.equals(before), "a pre-vote changed term or vote (R15)", hardState.term());
     next.begin();
   }
@@ -581,7 +582,7 @@ public final class Raft {
     Check.that(configuration.isVoter(config.memberId()), "only a voter campaigns (R22)");
     hardState = new HardState(hardState.term() + 1, config.memberId());
     Campaign.Candidate next = new Campaign.Candidate(this);
-    change(next);
+    setRole(next);
     next.begin(inTransfer);
   }
 
@@ -591,7 +592,7 @@ public final class Raft {
     Check.that(
         output.durableHardState().equals(hardState), "leads on a vote that is not durable (R3)");
     Leader next = new Leader(this);
-    change(next);
+    setRole(next);
     next.begin();
   }
 
@@ -604,7 +605,7 @@ public final class Raft {
     role.step(message);
   }
 
-  private void change(Role next) {
+  private void setRole(Role next) {
     role = next;
     output.roleChanged();
   }
@@ -614,8 +615,8 @@ public final class Raft {
     quorum = new Quorum(next);
     boolean votes = next.isVoter(config.memberId());
     if (role instanceof Leader leader && votes) {
-      leader.follow(next);
-      leader.recount();
+      leader.updateProgress(next);
+      leader.recomputeCommitIndex();
     } else if (role.kind() != Role.Kind.FOLLOWER && !votes) {
       if (role instanceof Leader leader) {
         leader.nominateSuccessor();
@@ -661,7 +662,7 @@ public final class Raft {
   /**
    * Picks a random election timeout, so that split votes do not recur (Raft paper, section 5.2).
    */
-  int drawElectionTicks() {
+  int randomElectionTicks() {
     return config.electionTicks() + random.nextInt(config.electionTicks());
   }
 

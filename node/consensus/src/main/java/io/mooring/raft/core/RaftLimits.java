@@ -66,7 +66,7 @@ public record RaftLimits(
    * Size of the applied entries kept in memory if older ones can be read from disk. It is small
    * because the garbage collector has to copy them.
    */
-  long retainedBesideDiskBytes() {
+  long retainedWithDiskReadsBytes() {
     return retainedBytes / 32;
   }
 
@@ -74,7 +74,7 @@ public record RaftLimits(
    * Scales the limits down for a small heap, so that a burst of large requests cannot use up the
    * memory that the store needs. With a heap of 3 GiB or more, nothing changes.
    */
-  public RaftLimits within(long heapBytes) {
+  public RaftLimits forHeap(long heapBytes) {
     long applying = Math.min(maxApplyingBytes, heapBytes / 32);
     return new RaftLimits(
         maxEntryBytes,

@@ -148,7 +148,7 @@ final class RaftLog {
   }
 
   /** Whether the in-memory log contains the entry, or starts immediately after it. */
-  boolean holds(EntryId id) {
+  boolean contains(EntryId id) {
     long base = window.base().index();
     return id.index() >= base && id.index() <= lastIndex() && term(id.index()) == id.term();
   }
@@ -191,7 +191,7 @@ final class RaftLog {
    *
    * @return the last entry at or below {@code index} whose term is at most {@code term}
    */
-  EntryId lastNotAbove(long index, long term) {
+  EntryId findConflictByTerm(long index, long term) {
     long at = Math.min(index, lastIndex());
     while (at > window.base().index() && term(at) > term) {
       at--;
@@ -208,7 +208,7 @@ final class RaftLog {
    * Returns up to {@code maxBytes} of entries starting at {@code index}, but at least one if there
    * are any.
    */
-  List<Entry> from(long index, long maxBytes) {
+  List<Entry> entriesFrom(long index, long maxBytes) {
     long bytes = 0;
     long to = index - 1;
     while (to < lastIndex()) {
@@ -239,13 +239,13 @@ final class RaftLog {
 
   /** Hands out the next entries to write: at least one, if there are any. */
   List<Entry> takeUnwritten() {
-    List<Entry> entries = from(appendingIndex + 1, limits.maxAppendBytes());
+    List<Entry> entries = entriesFrom(appendingIndex + 1, limits.maxAppendBytes());
     appendingIndex += entries.size();
     keptIndex = appendingIndex;
     return entries;
   }
 
-  EntryId lastTaken() {
+  EntryId lastAppending() {
     return idAt(appendingIndex);
   }
 
@@ -309,7 +309,7 @@ final class RaftLog {
   }
 
   /** Whether entries are being held back until apply makes progress. */
-  boolean holdsBack() {
+  boolean isBlockedOnApply() {
     return pendingConfigIndex != 0 || applyingIndex < Math.min(committedIndex, persistedIndex);
   }
 

@@ -54,7 +54,7 @@ final class ReadIndexQueue {
   }
 
   /** Whether any read is waiting for a round to begin. */
-  boolean hasArrived() {
+  boolean hasReadsAwaitingRound() {
     return !arrived.isEmpty();
   }
 
@@ -66,7 +66,7 @@ final class ReadIndexQueue {
    *     index may be lower than what an earlier leader acknowledged (R12)
    * @return the round's number, which is never reused
    */
-  long begin(long readIndex, boolean mayRead) {
+  long beginRound(long readIndex, boolean mayRead) {
     lastRound++;
     if (mayRead && !arrived.isEmpty()) {
       rounds.add(new Round(lastRound, readIndex, arrived));
@@ -87,7 +87,7 @@ final class ReadIndexQueue {
    *
    * @param self this leader's ID, which counts without a response
    */
-  List<Round> confirmed(Quorum quorum, long self) {
+  List<Round> takeConfirmed(Quorum quorum, long self) {
     List<Round> confirmed = List.of();
     for (Round first = rounds.peek(); first != null; first = rounds.peek()) {
       long number = first.number;

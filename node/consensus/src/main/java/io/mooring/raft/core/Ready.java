@@ -15,13 +15,14 @@ import org.jspecify.annotations.Nullable;
  *     configuration change is always last, and later entries follow after {@link
  *     Raft#applyConfigChange}
  * @param reads reads that the leader has confirmed
- * @param refused this member's proposals that the leader rejected, which may be proposed again
+ * @param rejected this member's proposals that the leader rejected, which may be proposed again
  * @param logReads entries to read from the on-disk log for lagging members
  * @param snapshotRecipients members that need a snapshot, because their next entries are no longer
  *     in the log. Call {@link Raft#reportSnapshot} when each transfer finishes
  * @param install a received snapshot to install in two steps. First, load it alongside the live
- *     state and call {@link Raft#loaded} or {@link Raft#installFailed}. Then, once everything
- *     committed so far has been applied, replace the live state and call {@link Raft#installed}
+ *     state and call {@link Raft#snapshotLoaded} or {@link Raft#installFailed}. Then, once
+ *     everything committed so far has been applied, replace the live state and call {@link
+ *     Raft#snapshotInstalled}
  * @param softState the soft state if it has changed since the last {@code Ready}, otherwise null
  */
 public record Ready(
@@ -29,7 +30,7 @@ public record Ready(
     List<Message> messages,
     List<Entry> committed,
     List<ReadState> reads,
-    List<Message.ProposalsRefused> refused,
+    List<Message.ProposalsRejected> rejected,
     List<LogRead> logReads,
     List<Long> snapshotRecipients,
     @Nullable SnapshotMetadata install,
@@ -41,7 +42,7 @@ public record Ready(
         && messages.isEmpty()
         && committed.isEmpty()
         && reads.isEmpty()
-        && refused.isEmpty()
+        && rejected.isEmpty()
         && logReads.isEmpty()
         && snapshotRecipients.isEmpty()
         && install == null

@@ -39,7 +39,7 @@ class CoreBoundsTest {
     commands.add(new byte[101]);
     commands.add(new byte[1]);
     assertThat(c.raft(2).propose(1, PaperCluster.commands(commands.toArray(byte[][]::new))))
-        .isEqualTo(new Proposed(10, Refusal.TOO_LARGE));
+        .isEqualTo(new ProposeResult(10, Rejection.TOO_LARGE));
     List<Message.Propose> sent = c.sent(2, Message.Propose.class);
     assertThat(sent).hasSize(5);
     assertThat(sent).allMatch(message -> message.to() == 1 && message.sizeBytes() <= 150 + 64);
@@ -51,12 +51,12 @@ class CoreBoundsTest {
   @Covers("R28")
   void aLeaderRefusesProposalsAboveItsBounds() {
     c.lead(1);
-    assertThat(c.raft(1).propose(1, PaperCluster.commands(new byte[101])).refusal())
-        .isEqualTo(Refusal.TOO_LARGE);
+    assertThat(c.raft(1).propose(1, PaperCluster.commands(new byte[101])).rejection())
+        .isEqualTo(Rejection.TOO_LARGE);
     for (long read = 1; read <= 3; read++) {
       assertThat(c.raft(1).readIndex(read)).isNull();
     }
-    assertThat(c.raft(1).readIndex(4)).isEqualTo(Refusal.FULL);
+    assertThat(c.raft(1).readIndex(4)).isEqualTo(Rejection.FULL);
     assertThatThrownBy(() -> c.raft(1).readIndex(4)).hasMessageContaining("(R13)");
   }
 

@@ -278,7 +278,7 @@ class ElectionPaperTest {
     c.tick(1, 10);
     assertThat(c.raft(1).softState()).isEqualTo(new SoftState(Role.Kind.FOLLOWER, 1, 0));
     assertThat(c.raft(1).propose(1, PaperCluster.commands(PaperCluster.DATA)))
-        .isEqualTo(new Proposed(0, Refusal.NO_LEADER));
+        .isEqualTo(new ProposeResult(0, Rejection.NO_LEADER));
   }
 
   @Test
@@ -320,7 +320,7 @@ class ElectionPaperTest {
       assertThat(c.raft(2).softState()).as(bad.toString()).isEqualTo(before);
       assertThat(c.raft(2).lastIndex()).isEqualTo(last);
     }
-    c.raft(2).step(new Message.ProposalsRefused(1, 2, 1, 5, Integer.MAX_VALUE, Refusal.FULL));
-    assertThat(c.turn(2).refused()).isEmpty();
+    c.raft(2).step(new Message.ProposalsRejected(1, 2, 1, 5, Integer.MAX_VALUE, Rejection.FULL));
+    assertThat(c.turn(2).rejected()).isEmpty();
   }
 }

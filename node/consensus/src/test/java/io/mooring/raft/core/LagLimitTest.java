@@ -23,9 +23,9 @@ class LagLimitTest {
     c.propose(1);
 
     assertThat(c.raft(1).propose(1, List.of(limited(1, 2 * ENTRY_BYTES - 1))))
-        .isEqualTo(new Proposed(0, Refusal.STALE));
+        .isEqualTo(new ProposeResult(0, Rejection.STALE));
     assertThat(c.raft(1).propose(1, List.of(limited(1, 2 * ENTRY_BYTES))))
-        .isEqualTo(new Proposed(1, null));
+        .isEqualTo(new ProposeResult(1, null));
   }
 
   @Test
@@ -37,8 +37,8 @@ class LagLimitTest {
     c.propose(1);
     c.settle();
 
-    assertThat(c.raft(1).propose(1, List.of(limited(1, 1 << 30))).refusal())
-        .isEqualTo(Refusal.STALE);
+    assertThat(c.raft(1).propose(1, List.of(limited(1, 1 << 30))).rejection())
+        .isEqualTo(Rejection.STALE);
   }
 
   @Test
@@ -49,8 +49,8 @@ class LagLimitTest {
     c.raft(2).propose(10, List.of(plain, limited(1, 0), plain));
     c.sent(2, Message.Propose.class).forEach(c.raft(1)::step);
 
-    assertThat(c.sent(1, Message.ProposalsRefused.class))
-        .containsExactly(new Message.ProposalsRefused(1, 2, 1, 11, 1, Refusal.STALE));
+    assertThat(c.sent(1, Message.ProposalsRejected.class))
+        .containsExactly(new Message.ProposalsRejected(1, 2, 1, 11, 1, Rejection.STALE));
     assertThat(c.raft(1).lastIndex()).isEqualTo(3);
   }
 
@@ -60,7 +60,7 @@ class LagLimitTest {
     c.raft(2).step(new Message.Heartbeat(1, 2, 1, 1, 1, false));
 
     assertThat(c.raft(2).propose(10, List.of(limited(1, 1 << 30))))
-        .isEqualTo(new Proposed(0, Refusal.STALE));
+        .isEqualTo(new ProposeResult(0, Rejection.STALE));
     assertThat(c.sent(2, Message.Propose.class)).isEmpty();
   }
 

@@ -33,7 +33,7 @@ class MembershipPaperTest {
     c.work(1);
     c.raft(1).step(new Message.VoteReply(2, 1, 1, false, true, EntryId.ZERO));
     assertThat(c.role(1)).isEqualTo(Role.Kind.LEADER);
-    assertThat(c.raft(1).proposeConfChange(1, remove(3))).isEqualTo(Refusal.CHANGE_PENDING);
+    assertThat(c.raft(1).proposeConfChange(1, remove(3))).isEqualTo(Rejection.CHANGE_PENDING);
     c.settle();
     assertThat(c.raft(1).proposeConfChange(1, remove(3))).isNull();
   }
@@ -43,7 +43,7 @@ class MembershipPaperTest {
   void oneChangeAtATime() {
     c.lead(1);
     assertThat(c.raft(1).proposeConfChange(1, remove(3))).isNull();
-    assertThat(c.raft(1).proposeConfChange(1, remove(2))).isEqualTo(Refusal.CHANGE_PENDING);
+    assertThat(c.raft(1).proposeConfChange(1, remove(2))).isEqualTo(Rejection.CHANGE_PENDING);
     c.settle();
     assertThat(c.raft(1).configuration()).isEqualTo(Configuration.of(1, 2));
     assertThat(c.raft(1).proposeConfChange(1, add(3))).isNull();
@@ -224,18 +224,19 @@ class MembershipPaperTest {
   @Covers("R23")
   void aLeadershipTransferRefusesProposalsAndTimesOut() {
     c.lead(1);
-    assertThat(c.raft(2).transferLeadership(3)).isEqualTo(Refusal.NOT_LEADER);
-    assertThat(c.raft(1).transferLeadership(9)).isEqualTo(Refusal.NOT_VOTER);
+    assertThat(c.raft(2).transferLeadership(3)).isEqualTo(Rejection.NOT_LEADER);
+    assertThat(c.raft(1).transferLeadership(9)).isEqualTo(Rejection.NOT_VOTER);
     assertThat(c.raft(1).transferLeadership(1)).isNull();
     assertThat(c.raft(1).transferee()).isZero();
     assertThat(c.raft(1).transferLeadership(2)).isNull();
     assertThat(c.raft(1).propose(1, PaperCluster.commands(PaperCluster.DATA)))
-        .isEqualTo(new Proposed(0, Refusal.IN_TRANSFER));
+        .isEqualTo(new ProposeResult(0, Rejection.IN_TRANSFER));
     c.work(1);
     c.sent(1);
     c.tick(1, 10);
     assertThat(c.raft(1).transferee()).isZero();
-    assertThat(c.raft(1).propose(1, PaperCluster.commands(PaperCluster.DATA)).taken()).isEqualTo(1);
+    assertThat(c.raft(1).propose(1, PaperCluster.commands(PaperCluster.DATA)).accepted())
+        .isEqualTo(1);
   }
 
   @Test
@@ -367,7 +368,7 @@ class MembershipPaperTest {
 
     // Once the snapshot is loaded the log restarts, and no append is handed out until then.
     p.raft(3).step(new Message.VoteRequest(1, 3, 3, new EntryId(9, 1), false, true));
-    p.raft(3).loaded(transfer);
+    p.raft(3).snapshotLoaded(transfer);
     assertThat(p.turn(3).append()).isNull();
     p.member(3).installed();
     assertThat(Check.present(p.turn(3).append(), "nothing is written").hardState())

@@ -114,8 +114,8 @@ class RaftPaperTest {
   @Test
   void onlyALeaderTakesProposalsAndReads() {
     assertThat(raft.propose(1, PaperCluster.commands(DATA)))
-        .isEqualTo(new Proposed(0, Refusal.NO_LEADER));
-    assertThat(raft.readIndex(1)).isEqualTo(Refusal.NO_LEADER);
+        .isEqualTo(new ProposeResult(0, Rejection.NO_LEADER));
+    assertThat(raft.readIndex(1)).isEqualTo(Rejection.NO_LEADER);
   }
 
   @Test

@@ -150,16 +150,16 @@ final class RaftTranscript {
     for (int i = 2; i < words.length; i++) {
       commands.add(words[i].getBytes(StandardCharsets.UTF_8));
     }
-    Proposed proposed =
+    ProposeResult proposed =
         raft.propose(nextNumber, PaperCluster.commands(commands.toArray(byte[][]::new)));
     nextNumber += commands.size();
-    if (proposed.refusal() != null) {
-      out.append("took " + proposed.taken() + " of " + commands.size() + ": ");
-      refusal(proposed.refusal(), out);
+    if (proposed.rejection() != null) {
+      out.append("took " + proposed.accepted() + " of " + commands.size() + ": ");
+      refusal(proposed.rejection(), out);
     }
   }
 
-  private static void refusal(@org.jspecify.annotations.Nullable Refusal why, StringBuilder out) {
+  private static void refusal(@org.jspecify.annotations.Nullable Rejection why, StringBuilder out) {
     if (why != null) {
       out.append(why.name().toLowerCase(Locale.ROOT).replace('_', ' ')).append('\n');
     }

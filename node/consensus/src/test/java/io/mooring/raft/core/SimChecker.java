@@ -65,7 +65,7 @@ final class SimChecker {
       for (EntryId id : committed.tailMap(log.base().index()).values()) {
         // A member may win an old term late. It need not hold what a later leader has committed.
         boolean mustHold = committedIn.getOrDefault(id.index(), id.term()) < term;
-        that(!mustHold || log.holds(id), "R7 leader " + member + " of " + term + " lacks " + id);
+        that(!mustHold || log.contains(id), "R7 leader " + member + " of " + term + " lacks " + id);
       }
     }
   }

@@ -58,7 +58,7 @@ final class SimMember {
     life++;
     RaftStart start = disk.start();
     raft = new Raft(new RaftConfig(id, 10, 1, true, limits), start, random.split());
-    raft.logBegins(disk.base.index());
+    raft.reportLogStart(disk.base.index());
     machine = disk.machine;
     seenCommit = raft.commitIndex();
     seenLast = raft.lastIndex();
@@ -124,7 +124,7 @@ final class SimMember {
   void propose(byte[] data) {
     byte[] own = data.clone(); // the checker tells commands apart by their identity
     long term = raft.hardState().term();
-    if (raft.propose(++number, PaperCluster.commands(own)).taken() == 1) {
+    if (raft.propose(++number, PaperCluster.commands(own)).accepted() == 1) {
       proposed.put(number, new SimChecker.Command(term, own));
     }
     turn();
@@ -175,7 +175,7 @@ final class SimMember {
           cluster.count("read confirmed");
         }
       }
-      for (Message.ProposalsRefused refused : ready.refused()) {
+      for (Message.ProposalsRejected refused : ready.rejected()) {
         for (long each = 0; each < refused.count(); each++) {
           SimChecker.Command command = proposed.remove(refused.firstNumber() + each);
           if (command != null) {
@@ -246,7 +246,7 @@ final class SimMember {
             disk.machine = machine;
             disk.truncateBefore(
                 machine.last().index() - random.nextInt(random.nextInt(4) * 40 + 20));
-            raft.logBegins(disk.base.index());
+            raft.reportLogStart(disk.base.index());
           }
         });
   }
@@ -318,7 +318,7 @@ final class SimMember {
             raft.installFailed(transfer);
             return;
           }
-          raft.loaded(transfer);
+          raft.snapshotLoaded(transfer);
           replace(transfer);
         });
   }
@@ -335,7 +335,7 @@ final class SimMember {
           cluster.checker.state(state);
           disk.install(state);
           machine = state;
-          raft.installed(transfer);
+          raft.snapshotInstalled(transfer);
           proposed.clear(); // the state may contain them
           seenCommit = raft.commitIndex();
           cluster.count("install");

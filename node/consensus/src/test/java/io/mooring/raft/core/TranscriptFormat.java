@@ -56,8 +56,8 @@ final class TranscriptFormat {
     return message.from() + "->" + message.to() + " term=" + message.term() + " " + body(message);
   }
 
-  static String refused(Message.ProposalsRefused message) {
-    String why = message.refusal().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  static String refused(Message.ProposalsRejected message) {
+    String why = message.rejection().name().toLowerCase(Locale.ROOT).replace('_', ' ');
     long last = message.firstNumber() + message.count() - 1;
     return "not taken " + message.firstNumber() + ".." + last + ": " + why;
   }
@@ -75,8 +75,8 @@ final class TranscriptFormat {
       }
       case APPENDED -> "appended " + ((Message.Appended) message).matchIndex();
       case APPEND_REFUSED -> {
-        Message.AppendRefused m = (Message.AppendRefused) message;
-        yield "refused " + m.refusedIndex() + " hint=" + m.hint();
+        Message.AppendRejected m = (Message.AppendRejected) message;
+        yield "refused " + m.rejectedIndex() + " hint=" + m.hint();
       }
       case HEARTBEAT -> {
         Message.Heartbeat m = (Message.Heartbeat) message;
@@ -103,7 +103,7 @@ final class TranscriptFormat {
               .payloads().stream()
                   .map(p -> " " + data(p.kind(), p.data()))
                   .collect(Collectors.joining("", "propose", ""));
-      case PROPOSALS_REFUSED -> refused((Message.ProposalsRefused) message);
+      case PROPOSALS_REFUSED -> refused((Message.ProposalsRejected) message);
       case READ_INDEX -> "read context=" + ((Message.ReadIndex) message).context();
       case READ_INDEX_REPLY -> {
         Message.ReadIndexReply m = (Message.ReadIndexReply) message;

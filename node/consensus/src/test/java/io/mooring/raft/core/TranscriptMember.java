@@ -85,7 +85,7 @@ final class TranscriptMember {
       throw new IllegalStateException("nothing to install");
     }
     install = null;
-    raft.loaded(transfer);
+    raft.snapshotLoaded(transfer);
     if (isWriting()) {
       persist(); // the log restarts only after the append in flight
     }
@@ -94,7 +94,7 @@ final class TranscriptMember {
     machine = base;
     machineConfiguration = transfer.configuration();
     diskCommit = base.index();
-    raft.installed(transfer);
+    raft.snapshotInstalled(transfer);
   }
 
   /** Takes the Ready and prints its contents. */
@@ -111,7 +111,7 @@ final class TranscriptMember {
     for (ReadState read : ready.reads()) {
       out.append("  read context=" + read.context() + " index=" + read.index() + "\n");
     }
-    for (Message.ProposalsRefused each : ready.refused()) {
+    for (Message.ProposalsRejected each : ready.rejected()) {
       out.append("  to propose again: " + TranscriptFormat.refused(each) + "\n");
     }
     for (long member : ready.snapshotRecipients()) {

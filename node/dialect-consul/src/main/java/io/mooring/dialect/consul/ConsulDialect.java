@@ -1,7 +1,7 @@
 package io.mooring.dialect.consul;
 
 import io.mooring.catalogue.Dependents;
-import io.mooring.catalogue.Draft;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.dialect.Dialect;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
@@ -9,21 +9,21 @@ import io.mooring.dialect.consul.agent.AgentIndex;
 import io.mooring.dialect.consul.agent.AgentReads;
 import io.mooring.dialect.consul.agent.AgentTable;
 import io.mooring.dialect.consul.agent.AgentWrites;
-import io.mooring.dialect.consul.agent.CallerNodes;
+import io.mooring.dialect.consul.agent.CallerNodeResolver;
+import io.mooring.dialect.consul.agent.CheckOutputCache;
 import io.mooring.dialect.consul.agent.ClusterRoutes;
 import io.mooring.dialect.consul.agent.ConsulDetails;
 import io.mooring.dialect.consul.agent.NodeEffects;
 import io.mooring.dialect.consul.agent.NodeWrites;
-import io.mooring.dialect.consul.agent.RecentNotes;
 import io.mooring.dialect.consul.catalog.CatalogRoutes;
 import io.mooring.dialect.consul.catalog.CatalogWrites;
-import io.mooring.dialect.consul.catalog.IdleNodes;
-import io.mooring.dialect.consul.catalog.NodeFollower;
+import io.mooring.dialect.consul.catalog.IdleNodeCollector;
+import io.mooring.dialect.consul.catalog.NodeEffectsReconciler;
 import io.mooring.dialect.consul.http.ConsulApi;
 import io.mooring.dialect.consul.http.ConsulSettings;
 import io.mooring.dialect.consul.http.IndexedReads;
 import io.mooring.dialect.consul.http.JsonParts;
-import io.mooring.dialect.consul.kv.DirectWrites;
+import io.mooring.dialect.consul.kv.DirectWriteMarker;
 import io.mooring.dialect.consul.kv.KvRoutes;
 import io.mooring.dialect.consul.kv.KvWriter;
 import io.mooring.dialect.consul.kv.TxnRoute;
@@ -31,8 +31,8 @@ import io.mooring.dialect.consul.session.OrphanCollector;
 import io.mooring.dialect.consul.session.SessionChecks;
 import io.mooring.dialect.consul.session.SessionFeeds;
 import io.mooring.dialect.consul.session.SessionRoutes;
+import io.mooring.dialect.consul.session.SessionStore;
 import io.mooring.dialect.consul.session.SessionSweeper;
-import io.mooring.dialect.consul.session.Sessions;
 import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.WebApi;
 import java.util.Optional;
@@ -60,7 +60,7 @@ public final class ConsulDialect implements Dialect {
   }
 
   @Override
-  public void undrain(Draft own) {
+  public void undrain(InstanceDraft own) {
     ConsulDetails details = ConsulDetails.of(own);
     if (!details.maintenance().isEmpty()) {
       details.withMaintenance("").writeTo(own);
@@ -68,13 +68,13 @@ public final class ConsulDialect implements Dialect {
   }
 
   @Override
-  public String drainOfNode(Draft own) {
-    return NodeEffects.maintenanceOf(own);
+  public String nodeDrainMessage(InstanceDraft own) {
+    return NodeEffects.maintenanceMessage(own);
   }
 
   @Override
   public Optional<Dependents.Format> format() {
-    return Optional.of(new SessionChecks.Format());
+    return Optional.of(new SessionChecks.DependentsFormat());
   }
 
   @Override
@@ -92,11 +92,11 @@ public final class ConsulDialect implements Dialect {
   private static WebApi createApi(RegistryAccess registry, DialectLoop loop, Shared shared) {
     IndexedReads indexed = new IndexedReads(registry, loop);
     AgentIndex agents = new AgentIndex(registry, loop, shared.agents());
-    RecentNotes notes = new RecentNotes(shared.budget());
+    CheckOutputCache notes = new CheckOutputCache(shared.budget());
     KvWriter kv = new KvWriter(registry.store().transactions());
-    Sessions sessions = new Sessions(registry, kv);
+    SessionStore sessions = new SessionStore(registry, kv);
 
-    CallerNodes callerNodes = new CallerNodes(loop, agents, shared.budget());
+    CallerNodeResolver callerNodes = new CallerNodeResolver(loop, agents, shared.budget());
     ConsulApi api = new ConsulApi(registry, shared.settings(), callerNodes::nameOf);
     new ClusterRoutes(registry).addTo(api);
     new CatalogRoutes(registry, loop, indexed, shared.caches(), shared.json()).addTo(api);
@@ -112,13 +112,13 @@ public final class ConsulDialect implements Dialect {
     new SessionRoutes(registry.store(), indexed, sessionFeeds, sessions, sessionChecks).addTo(api);
 
     if (loop.isFirst()) {
-      loop.whileLeading(DUTY_PERIOD_NS, new NodeFollower(loop, nodes));
-      loop.whileLeading(DUTY_PERIOD_NS, new IdleNodes(registry, loop, agents));
-      loop.whileLeading(DUTY_PERIOD_NS, sessionChecks);
-      loop.whileLeading(DUTY_PERIOD_NS, new SessionSweeper(loop, registry, sessions));
+      loop.scheduleLeaderTask(DUTY_PERIOD_NS, new NodeEffectsReconciler(loop, nodes));
+      loop.scheduleLeaderTask(DUTY_PERIOD_NS, new IdleNodeCollector(registry, loop, agents));
+      loop.scheduleLeaderTask(DUTY_PERIOD_NS, sessionChecks);
+      loop.scheduleLeaderTask(DUTY_PERIOD_NS, new SessionSweeper(loop, registry, sessions));
       OrphanCollector orphans = new OrphanCollector(loop, registry.store(), sessions);
-      loop.whileLeading(DUTY_PERIOD_NS, orphans);
-      loop.whileLeading(DUTY_PERIOD_NS, new DirectWrites(loop, registry, orphans));
+      loop.scheduleLeaderTask(DUTY_PERIOD_NS, orphans);
+      loop.scheduleLeaderTask(DUTY_PERIOD_NS, new DirectWriteMarker(loop, registry, orphans));
     }
     return api;
   }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
-import io.mooring.catalogue.Draft;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
 import io.mooring.dialect.consul.agent.AgentTable;
@@ -18,7 +18,7 @@ import io.mooring.dialect.consul.catalog.CatalogRegistration;
 import io.mooring.dialect.consul.http.Filter;
 import io.mooring.dialect.consul.http.JsonFields;
 import io.mooring.dialect.consul.kv.TxnOperation;
-import io.mooring.dialect.consul.session.Session;
+import io.mooring.dialect.consul.session.ConsulSession;
 import io.mooring.fuzz.Fuzzer;
 import io.mooring.fuzz.Mutator;
 import io.mooring.registry.json.Fields;
@@ -92,10 +92,11 @@ class ConsulFuzzTest {
           if (service != null) {
             readsBack(service);
           }
-          Draft node;
+          InstanceDraft node;
           try {
             node =
-                sent.toDraft(new AgentTable.Agent(Namespace.DEFAULT, sent.node()), null, "", false);
+                sent.toDraft(
+                    new AgentTable.NodeKey(Namespace.DEFAULT, sent.node()), null, "", false);
           } catch (IllegalArgumentException brokenRule) {
             return; // the registrar refuses it as invalid
           }
@@ -105,12 +106,12 @@ class ConsulFuzzTest {
 
   @Test
   void definitionsOfSessions(TestReporter reporter) {
-    Session.Owner owner = new Session.Owner("", "default");
+    ConsulSession.Owner owner = new ConsulSession.Owner("", "default");
     fuzzBodies(
         reporter,
         SESSION,
         body -> {
-          Session session = Session.define(body, "id", "node", owner);
+          ConsulSession session = ConsulSession.parse(body, "id", "node", owner);
           assertThat(session.leaseSeconds()).isBetween(0L, 2 * 86_400L);
           assertThat(session.lockDelayNs()).isBetween(0L, 60_000_000_000L);
         });
@@ -145,7 +146,7 @@ class ConsulFuzzTest {
 
   private static void readsBack(ServiceDefinition sent) {
     InstanceName name = sent.details().nameIn(Namespace.DEFAULT);
-    Draft draft;
+    InstanceDraft draft;
     try {
       draft = sent.toDraft(name, null, OtherChecks.KEEP);
     } catch (IllegalArgumentException brokenRule) {

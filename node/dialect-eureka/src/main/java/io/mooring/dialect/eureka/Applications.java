@@ -4,12 +4,12 @@ import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
 import io.mooring.dialect.DialectLoop;
-import io.mooring.dialect.Encodings;
+import io.mooring.dialect.EncodingCache;
 import io.mooring.dialect.FoldedNames;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.dialect.RegistryAccess.Named;
-import io.mooring.dialect.RegistryAccess.Reading;
-import io.mooring.dialect.eureka.Format.EncodedApplication;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
+import io.mooring.dialect.RegistryAccess.NamedInstance;
+import io.mooring.dialect.eureka.ResponseFormat.EncodedApplication;
 import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
@@ -72,23 +72,23 @@ final class Applications {
   // Cache keys. An application is identified by its first service, and a null VIP means all
   // instances.
 
-  private record ListKey(Format format, String user, @Nullable Vip vip) {}
+  private record ListKey(ResponseFormat format, String user, @Nullable Vip vip) {}
 
-  private record ApplicationKey(Format format, String service, @Nullable Vip vip) {}
+  private record ApplicationKey(ResponseFormat format, String service, @Nullable Vip vip) {}
 
   private record VipsKey(VipField field, String service) {}
 
   private final Namespace namespace;
   private final FoldedNames names = new FoldedNames();
-  private final Encodings<HttpReply> lists;
-  private final Encodings<EncodedApplication> applications;
-  private final Encodings<Set<String>> vipsOfApplications;
+  private final EncodingCache<HttpReply> lists;
+  private final EncodingCache<EncodedApplication> applications;
+  private final EncodingCache<Set<String>> vipsOfApplications;
 
   Applications(Namespace namespace, HttpMemory budget) {
     this.namespace = namespace;
-    this.lists = new Encodings<>(budget, HttpReply::sizeBytes);
-    this.applications = new Encodings<>(budget, EncodedApplication::sizeBytes);
-    this.vipsOfApplications = new Encodings<>(budget, Applications::sizeBytes);
+    this.lists = new EncodingCache<>(budget, HttpReply::sizeBytes);
+    this.applications = new EncodingCache<>(budget, EncodedApplication::sizeBytes);
+    this.vipsOfApplications = new EncodingCache<>(budget, Applications::sizeBytes);
   }
 
   private static long sizeBytes(Set<String> vips) {
@@ -99,7 +99,7 @@ final class Applications {
 
   /** Returns the full list. */
   Future<HttpReply> all(DialectLoop loop, ListRequest request) {
-    Reading reading = request.reading();
+    CatalogReading reading = request.reading();
     ListKey key = new ListKey(request.format(), reading.userName(), null);
     return lists.get(loop, key, reading.versionOfAll(), () -> encodeAll(request));
   }
@@ -116,7 +116,7 @@ final class Applications {
 
   /** Returns the instances that have the VIP, ignoring case. The list may be empty. */
   Future<HttpReply> withVip(DialectLoop loop, ListRequest request, VipField field, String address) {
-    Reading reading = request.reading();
+    CatalogReading reading = request.reading();
     Vip vip = new Vip(field, FoldedNames.fold(address));
     ListKey key = new ListKey(request.format(), reading.userName(), vip);
     return lists.get(loop, key, reading.versionOfAll(), () -> encodeWithVip(request, vip));
@@ -132,7 +132,7 @@ final class Applications {
     return listReply(request, VIP_LIST_VERSION, encoded);
   }
 
-  private Set<String> vipsOf(Reading reading, List<Service> services, VipField field) {
+  private Set<String> vipsOf(CatalogReading reading, List<Service> services, VipField field) {
     return vipsOfApplications.get(
         new VipsKey(field, services.get(0).name()),
         reading.versionOf(services),
@@ -170,14 +170,15 @@ final class Applications {
       ListRequest request, List<Service> services, String id) {
     // A Eureka instance is stored under its escaped ID, whereas other instances are listed under
     // their stored ID.
-    List<String> storedIds = List.of(RegistryAccess.segment(id), id);
+    List<String> storedIds = List.of(RegistryAccess.escapeSegment(id), id);
     for (Service service : services) {
       for (String storedId : storedIds) {
         for (Instance instance : service.withId(storedId)) {
-          if (request.reading().selection().has(instance)) {
-            JsonObject document = Documents.of(new Named(service.fullName(), instance));
-            Weights weights =
-                Weights.of(names.named(request.reading().view(), namespace, service.name()));
+          if (request.reading().selection().matches(instance)) {
+            JsonObject document =
+                InstanceDocuments.of(new NamedInstance(service.fullName(), instance));
+            WeightMode weights =
+                WeightMode.of(names.named(request.reading().view(), namespace, service.name()));
             return request.format().instanceReply(200, weights.applyTo(document, instance));
           }
         }
@@ -188,15 +189,15 @@ final class Applications {
 
   // The services that make up an application.
 
-  private Collection<List<Service>> applicationsIn(Reading reading) {
-    return names.in(reading.view(), namespace).values();
+  private Collection<List<Service>> applicationsIn(CatalogReading reading) {
+    return names.byLowercaseName(reading.view(), namespace).values();
   }
 
   private static String nameOf(List<Service> services) {
-    return Documents.appOf(services.get(0).fullName());
+    return InstanceDocuments.appOf(services.get(0).fullName());
   }
 
-  private static boolean isVisible(Reading reading, List<Service> services) {
+  private static boolean isVisible(CatalogReading reading, List<Service> services) {
     return reading.selection().count(services).total() > 0;
   }
 
@@ -213,9 +214,9 @@ final class Applications {
                     .filter(document -> vip == null || vip.isIn(document))));
   }
 
-  private static Stream<JsonObject> documents(Reading reading, List<Service> services) {
-    Weights weights = Weights.of(services);
+  private static Stream<JsonObject> documents(CatalogReading reading, List<Service> services) {
+    WeightMode weights = WeightMode.of(services);
     return reading.instances(services).stream()
-        .map(named -> weights.applyTo(Documents.of(named), named.instance()));
+        .map(named -> weights.applyTo(InstanceDocuments.of(named), named.instance()));
   }
 }

@@ -1,6 +1,6 @@
 package io.mooring.dialect.eureka;
 
-import io.mooring.catalogue.History;
+import io.mooring.catalogue.ChangeHistory;
 import io.mooring.dialect.eureka.Deltas.Advice;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,15 +40,15 @@ final class DeltaCoverage {
   private static final long MAX_ABSENCE_MS = TimeUnit.MINUTES.toMillis(2);
 
   /** The default fetch interval of Eureka clients. */
-  private static final long FETCH_MS = TimeUnit.SECONDS.toMillis(30);
+  private static final long FETCH_INTERVAL_MS = TimeUnit.SECONDS.toMillis(30);
 
   /**
    * How long a resync is requested after an absence or outage. A full fetch may fail, and other
    * clients at the same address may return slightly later.
    */
-  private static final long RESYNC_MS = 3 * FETCH_MS;
+  private static final long RESYNC_MS = 3 * FETCH_INTERVAL_MS;
 
-  private static final int FETCHES_PER_TURN = 20;
+  private static final int FETCHES_PER_RESYNC = 20;
 
   /**
    * Maximum number of tracked addresses, which take about 4 MiB. Untracked addresses count as
@@ -67,14 +67,14 @@ final class DeltaCoverage {
   /**
    * The clients at one address.
    *
-   * @param answeredMs when one of them last received an up-to-date list or delta
+   * @param lastResponseMs when one of them last received an up-to-date list or delta
    * @param resyncUntilMs until this time, one of them may still have a copy that is too old for a
    *     delta
    */
-  private record Clients(long answeredMs, long resyncUntilMs) {
+  private record Clients(long lastResponseMs, long resyncUntilMs) {
 
     boolean areAbsent(long nowMs) {
-      return nowMs - answeredMs > MAX_ABSENCE_MS;
+      return nowMs - lastResponseMs > MAX_ABSENCE_MS;
     }
   }
 
@@ -88,29 +88,29 @@ final class DeltaCoverage {
    * @param sinceOutageNs the time since the clients of all {@link #LONG_OUTAGE_NS long} outages
    *     were expected back
    */
-  Advice adviceFor(String address, History history, long sinceOutageNs, long nowMs) {
+  Advice adviceFor(String address, ChangeHistory history, long sinceOutageNs, long nowMs) {
     Clients clients = byAddress.get(address);
     boolean historyCoversWindow = completeSinceMs(history, nowMs) <= nowMs - Deltas.WINDOW_MS;
     boolean keptUp = clients != null && !clients.areAbsent(nowMs) && nowMs >= clients.resyncUntilMs;
     boolean afterOutage = TimeUnit.NANOSECONDS.toMillis(sinceOutageNs) < RESYNC_MS;
-    if (historyCoversWindow && keptUp && !afterOutage && !isResyncTurn(address, nowMs)) {
+    if (historyCoversWindow && keptUp && !afterOutage && !isPeriodicResyncDue(address, nowMs)) {
       return Advice.COMPARE;
     }
     return Advice.RESYNC;
   }
 
   /** Records that the address received the full list while this member had a leader. */
-  void listAnswered(String address, long nowMs) {
-    answered(address, new Clients(nowMs, 0));
+  void recordListResponse(String address, long nowMs) {
+    recordResponse(address, new Clients(nowMs, 0));
   }
 
   /** Records that the address received a delta while this member had a leader. */
-  void deltaAnswered(String address, long nowMs) {
-    answered(address, new Clients(nowMs, nowMs + RESYNC_MS));
+  void recordDeltaResponse(String address, long nowMs) {
+    recordResponse(address, new Clients(nowMs, nowMs + RESYNC_MS));
   }
 
-  private void answered(String address, Clients afterAbsence) {
-    long nowMs = afterAbsence.answeredMs;
+  private void recordResponse(String address, Clients afterAbsence) {
+    long nowMs = afterAbsence.lastResponseMs;
     if (nowMs >= nextSweepMs) {
       nextSweepMs = nowMs + MAX_ABSENCE_MS;
       byAddress.values().removeIf(clients -> clients.areAbsent(nowMs));
@@ -128,7 +128,7 @@ final class DeltaCoverage {
    * Returns a time since which the history contains every change. Calling this soon after a gap
    * occurs makes later results more precise.
    */
-  long completeSinceMs(History history, long nowMs) {
+  long completeSinceMs(ChangeHistory history, long nowMs) {
     long revision = history.completeAfter();
     Gap gap =
         newestGap.updateAndGet(
@@ -144,7 +144,7 @@ final class DeltaCoverage {
    * Returns whether the address's periodic resync is due. Addresses are spread across the
    * ten-minute period.
    */
-  static boolean isResyncTurn(String address, long nowMs) {
-    return Math.floorMod(nowMs / FETCH_MS + address.hashCode(), FETCHES_PER_TURN) == 0;
+  static boolean isPeriodicResyncDue(String address, long nowMs) {
+    return Math.floorMod(nowMs / FETCH_INTERVAL_MS + address.hashCode(), FETCHES_PER_RESYNC) == 0;
   }
 }

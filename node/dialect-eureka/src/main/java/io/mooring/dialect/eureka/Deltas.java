@@ -1,18 +1,18 @@
 package io.mooring.dialect.eureka;
 
 import io.mooring.catalogue.Change;
-import io.mooring.catalogue.History;
+import io.mooring.catalogue.ChangeHistory;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
 import io.mooring.dialect.DialectLoop;
-import io.mooring.dialect.Encodings;
+import io.mooring.dialect.EncodingCache;
 import io.mooring.dialect.FoldedNames;
-import io.mooring.dialect.RegistryAccess.Named;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
+import io.mooring.dialect.RegistryAccess.NamedInstance;
 import io.mooring.dialect.RegistryAccess.Permissions;
-import io.mooring.dialect.RegistryAccess.Reading;
 import io.mooring.dialect.RegistryAccess.Version;
-import io.mooring.dialect.eureka.Documents.ActionType;
-import io.mooring.dialect.eureka.Format.EncodedApplication;
+import io.mooring.dialect.eureka.InstanceDocuments.ActionType;
+import io.mooring.dialect.eureka.ResponseFormat.EncodedApplication;
 import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
@@ -56,11 +56,11 @@ final class Deltas {
 
   // Cache keys and versions.
 
-  private record ReplyKey(Format format, Advice advice, String user) {}
+  private record ReplyKey(ResponseFormat format, Advice advice, String user) {}
 
   private record ReplyVersion(long windowStartMs, Version catalogue) {}
 
-  private record ApplicationKey(Format format, String app) {}
+  private record ApplicationKey(ResponseFormat format, String app) {}
 
   /**
    * Identifies an application's changes within the window. The newest change and the count are
@@ -75,13 +75,13 @@ final class Deltas {
 
   private final Namespace namespace;
   private final FoldedNames names = new FoldedNames();
-  private final Encodings<HttpReply> replies;
-  private final Encodings<EncodedApplication> applications;
+  private final EncodingCache<HttpReply> replies;
+  private final EncodingCache<EncodedApplication> applications;
 
   Deltas(Namespace namespace, HttpMemory budget) {
     this.namespace = namespace;
-    this.replies = new Encodings<>(budget, HttpReply::sizeBytes);
-    this.applications = new Encodings<>(budget, EncodedApplication::sizeBytes);
+    this.replies = new EncodingCache<>(budget, HttpReply::sizeBytes);
+    this.applications = new EncodingCache<>(budget, EncodedApplication::sizeBytes);
   }
 
   /**
@@ -90,7 +90,7 @@ final class Deltas {
    */
   Future<HttpReply> delta(DialectLoop loop, ListRequest request, Advice advice, long nowMs) {
     long windowStartMs = (nowMs - WINDOW_MS) / STEP_MS * STEP_MS;
-    Reading reading = request.reading();
+    CatalogReading reading = request.reading();
     return replies.get(
         loop,
         new ReplyKey(request.format(), advice, reading.userName()),
@@ -99,7 +99,7 @@ final class Deltas {
   }
 
   private HttpReply encode(ListRequest request, Advice advice, long windowStartMs) {
-    Reading reading = request.reading();
+    CatalogReading reading = request.reading();
     List<EncodedApplication> encoded = new ArrayList<>();
     changesByApplication(reading, windowStartMs)
         .forEach(
@@ -118,8 +118,8 @@ final class Deltas {
     return request.format().listReply(reading.view().revision(), hashCode, encoded);
   }
 
-  private Map<String, Changes> changesByApplication(Reading reading, long windowStartMs) {
-    History history = reading.view().history();
+  private Map<String, Changes> changesByApplication(CatalogReading reading, long windowStartMs) {
+    ChangeHistory history = reading.view().history();
     Map<String, Changes> byApplication = new TreeMap<>();
     for (long number = history.end() - 1; number >= history.start(); number--) {
       Change change = history.get(number);
@@ -128,7 +128,7 @@ final class Deltas {
       }
       if (change.service().namespace().equals(namespace)) {
         byApplication
-            .computeIfAbsent(Documents.appOf(change.service()), app -> new Changes())
+            .computeIfAbsent(InstanceDocuments.appOf(change.service()), app -> new Changes())
             .addOlder(number, change, reading.visible(change, namespace));
       }
     }
@@ -136,7 +136,7 @@ final class Deltas {
   }
 
   private EncodedApplication encode(ListRequest request, String app, Changes changes) {
-    Reading reading = request.reading();
+    CatalogReading reading = request.reading();
     String service = changes.newestFirst.get(0).service().name();
     List<Service> services = names.named(reading.view(), namespace, service);
     boolean sameForAllCallers =
@@ -151,18 +151,18 @@ final class Deltas {
         version,
         () -> {
           List<Entry> entries = changes.latestStates();
-          if (Weights.wereSwitchedBy(changes.all, services)) {
+          if (WeightMode.wasSwitchedBy(changes.all, services)) {
             addUnchanged(entries, reading.instances(services));
           }
-          Weights weights = Weights.of(services);
+          WeightMode weights = WeightMode.of(services);
           return request.encode(app, entries.stream().map(entry -> entry.document(weights)));
         });
   }
 
-  private static void addUnchanged(List<Entry> entries, List<Named> all) {
+  private static void addUnchanged(List<Entry> entries, List<NamedInstance> all) {
     Set<String> changedIds = new HashSet<>();
     entries.forEach(entry -> changedIds.add(entry.named.instance().id()));
-    for (Named named : all) {
+    for (NamedInstance named : all) {
       if (!changedIds.contains(named.instance().id())) {
         entries.add(new Entry(named, ActionType.MODIFIED));
       }
@@ -170,10 +170,10 @@ final class Deltas {
   }
 
   /** An instance in a delta. */
-  private record Entry(Named named, ActionType action) {
+  private record Entry(NamedInstance named, ActionType action) {
 
-    JsonObject document(Weights weights) {
-      return weights.applyTo(Documents.of(named, action), named.instance());
+    JsonObject document(WeightMode weights) {
+      return weights.applyTo(InstanceDocuments.of(named, action), named.instance());
     }
   }
 
@@ -209,7 +209,8 @@ final class Deltas {
       for (Change change : newestFirst) {
         if (ids.add(change.instance().id())) {
           entries.add(
-              new Entry(new Named(change.service(), change.instance()), ActionType.of(change)));
+              new Entry(
+                  new NamedInstance(change.service(), change.instance()), ActionType.of(change)));
         }
       }
       entries.sort(Comparator.comparing(entry -> entry.action != ActionType.DELETED));

@@ -3,7 +3,7 @@ package io.mooring.dialect.eureka;
 import io.mooring.api.error.WireError;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
-import io.mooring.registry.web.Login;
+import io.mooring.registry.web.PresentedCredentials;
 import io.mooring.registry.web.RouteTable;
 import io.mooring.registry.web.WebApi;
 import io.vertx.core.http.HttpHeaders;
@@ -61,8 +61,8 @@ final class EurekaApi implements WebApi {
    * credentials from their URL with every request.
    */
   @Override
-  public Login login(HttpServerRequest request) {
-    return Login.basic(request.getHeader(HttpHeaders.AUTHORIZATION));
+  public PresentedCredentials login(HttpServerRequest request) {
+    return PresentedCredentials.basic(request.getHeader(HttpHeaders.AUTHORIZATION));
   }
 
   @Override
@@ -71,8 +71,8 @@ final class EurekaApi implements WebApi {
   }
 
   @Override
-  public HttpReply refusal(WireError error) {
-    return Refusals.replyFor(error);
+  public HttpReply errorReply(WireError error) {
+    return ErrorResponses.replyFor(error);
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.mooring.dialect.eureka;
 
 import io.mooring.catalogue.CatalogueCursor;
-import io.mooring.catalogue.Draft;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.Namespace;
 import io.mooring.dialect.Dialect;
 import io.mooring.dialect.DialectLoop;
@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 public final class EurekaDialect implements Dialect {
 
   /** Changes within this interval are replicated to a peer in one batch. */
-  private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long COALESCE_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   @Override
   public String name() {
@@ -25,10 +25,10 @@ public final class EurekaDialect implements Dialect {
   }
 
   @Override
-  public void undrain(Draft own) {
+  public void undrain(InstanceDraft own) {
     InstanceDetails details = InstanceDetails.of(own);
     if (details.override() == InstanceStatus.OUT_OF_SERVICE) {
-      details.withoutOverride(InstanceStatus.UNKNOWN, Sender.CLIENT).storeIn(own);
+      details.withoutOverride(InstanceStatus.UNKNOWN, Sender.CLIENT).writeTo(own);
     }
   }
 
@@ -40,9 +40,9 @@ public final class EurekaDialect implements Dialect {
             .filter(url -> !url.isEmpty())
             .map(PeerClient.Address::parse)
             .toList();
-    FirstCopy firstCopy =
-        new FirstCopy(
-            namespace, peers.isEmpty() ? FirstCopy.State.DONE : FirstCopy.State.UNDER_WAY);
+    InitialSync firstCopy =
+        new InitialSync(
+            namespace, peers.isEmpty() ? InitialSync.State.DONE : InitialSync.State.UNDER_WAY);
     ReadRoutes.Shared lists =
         new ReadRoutes.Shared(
             new Applications(namespace, settings.memory()),
@@ -50,8 +50,8 @@ public final class EurekaDialect implements Dialect {
             new DeltaCoverage(),
             firstCopy);
     return (registry, loop) -> {
-      Instances instances = new Instances(registry, namespace);
-      PeerRefusals refusals = new PeerRefusals(loop);
+      InstanceOperations instances = new InstanceOperations(registry, namespace);
+      PeerRejectionLog rejections = new PeerRejectionLog(loop);
       if (loop.isFirst()) {
         lists.coverage().completeSinceMs(registry.view().history(), registry.unixMs());
       }
@@ -61,11 +61,11 @@ public final class EurekaDialect implements Dialect {
         // connection during a copy.
         List<PeerClient> servers =
             peers.stream().map(address -> new PeerClient(loop, address)).toList();
-        new PeerCopier(registry, loop, servers, instances, refusals, firstCopy).open();
+        new PeerSyncer(registry, loop, servers, instances, rejections, firstCopy).open();
       }
       return new EurekaApi(
           new ReadRoutes(registry, loop, lists),
-          new WriteRoutes(instances, new PeerBatch(instances, refusals)),
+          new WriteRoutes(instances, new PeerBatch(instances, rejections)),
           new HealthRoutes(registry, firstCopy));
     };
   }
@@ -73,8 +73,9 @@ public final class EurekaDialect implements Dialect {
   private static void replicate(
       RegistryAccess registry, DialectLoop loop, Namespace namespace, PeerClient.Address address) {
     CatalogueCursor cursor = loop.cursor();
-    Peer peer = new Peer(namespace, cursor, new PeerClient(loop, address), registry::unixMs);
-    loop.onChange(cursor, GATHER_NS, peer::catalogueChanged);
-    loop.whileLeading(Peer.TICK_NS, peer);
+    PeerReplicator peer =
+        new PeerReplicator(namespace, cursor, new PeerClient(loop, address), registry::unixMs);
+    loop.onChange(cursor, COALESCE_NS, peer::catalogueChanged);
+    loop.scheduleLeaderTask(PeerReplicator.TICK_NS, peer);
   }
 }

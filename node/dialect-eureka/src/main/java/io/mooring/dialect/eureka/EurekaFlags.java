@@ -9,12 +9,12 @@ public final class EurekaFlags extends Flags {
   static final String NAME = "eureka";
   static final String PEERS = "peers";
 
-  private static final String LOGIN = "([\\w.~!$&'()*+;=:-]++|%[0-9A-Fa-f]{2})++@";
+  private static final String USER_INFO = "([\\w.~!$&'()*+;=:-]++|%[0-9A-Fa-f]{2})++@";
   private static final String HOST = "[A-Za-z0-9.-]+|\\[[0-9A-Fa-f:.]+]";
   private static final String PORT = "6[0-4][0-9]{3}|65[0-4][0-9]{2}|[1-5]?[0-9]{1,4}";
   private static final String PATH = "/[\\w./-]*";
   private static final String URL =
-      "https?://(%s)?(%s)(:(%s))?(%s)?".formatted(LOGIN, HOST, PORT, PATH);
+      "https?://(%s)?(%s)(:(%s))?(%s)?".formatted(USER_INFO, HOST, PORT, PATH);
 
   @Override
   public String name() {

@@ -12,16 +12,16 @@ import java.util.List;
  * The health endpoints that load balancers, Compose files and init containers probe on a Eureka
  * server's port. They require no credentials.
  *
- * <p>A member is up if it has a leader, has loaded its catalog, and its {@link FirstCopy} is not in
- * progress. Its lists are then current, and it accepts heartbeats. It does not wait for unreachable
- * peers, because they may be waiting for it. Confined to one client event loop.
+ * <p>A member is up if it has a leader, has loaded its catalog, and its {@link InitialSync} is not
+ * in progress. Its lists are then current, and it accepts heartbeats. It does not wait for
+ * unreachable peers, because they may be waiting for it. Confined to one client event loop.
  */
 final class HealthRoutes {
 
   private final RegistryAccess registry;
-  private final FirstCopy firstCopy;
+  private final InitialSync firstCopy;
 
-  HealthRoutes(RegistryAccess registry, FirstCopy firstCopy) {
+  HealthRoutes(RegistryAccess registry, InitialSync firstCopy) {
     this.registry = registry;
     this.firstCopy = firstCopy;
   }
@@ -45,7 +45,7 @@ final class HealthRoutes {
   }
 
   private int statusCode() {
-    boolean copying = firstCopy.state() == FirstCopy.State.UNDER_WAY;
+    boolean copying = firstCopy.state() == InitialSync.State.UNDER_WAY;
     return registry.leaderId() != 0 && registry.view().loaded() && !copying ? 200 : 503;
   }
 }

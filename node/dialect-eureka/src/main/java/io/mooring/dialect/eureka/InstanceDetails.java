@@ -2,8 +2,8 @@ package io.mooring.dialect.eureka;
 
 import static io.mooring.dialect.eureka.InstanceStatus.NO_OVERRIDE;
 
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.Status;
 import io.mooring.registry.json.Fields;
 import io.vertx.core.json.JsonObject;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * removed. Mooring stores the reported status and the override separately.
  *
  * @param fields the document fields that only a registration can change, excluding the metadata
- * @param ownStatus the status that the instance reported
+ * @param reportedStatus the status that the instance reported
  * @param override the status that an operator set, or {@link InstanceStatus#NO_OVERRIDE}
  * @param dirtyMs {@code lastDirtyTimestamp} by the instance's clock, which orders the versions of
  *     its document
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 record InstanceDetails(
     JsonObject fields,
-    InstanceStatus ownStatus,
+    InstanceStatus reportedStatus,
     InstanceStatus override,
     long dirtyMs,
     long registeredMs,
@@ -65,7 +65,10 @@ record InstanceDetails(
       Fields lease = Fields.tolerant(details.fields).object("leaseInfo");
       long interval =
           lease.number(
-              "renewalIntervalInSecs", 1, Integer.MAX_VALUE, Registration.DEFAULT_INTERVAL_SECONDS);
+              "renewalIntervalInSecs",
+              1,
+              Integer.MAX_VALUE,
+              EurekaRegistration.DEFAULT_INTERVAL_SECONDS);
       return new Summary(
           details.dirtyMs,
           (int) interval,
@@ -85,7 +88,7 @@ record InstanceDetails(
   }
 
   /** Parses the details of a draft that was registered through the Eureka API. */
-  static InstanceDetails of(Draft own) {
+  static InstanceDetails of(InstanceDraft own) {
     return parse(own.details());
   }
 
@@ -113,10 +116,10 @@ record InstanceDetails(
    * so it never hides a failure.
    */
   Status status() {
-    if (hasOverride() && ownStatus.isReady()) {
-      return override.inCatalogue();
+    if (hasOverride() && reportedStatus.isReady()) {
+      return override.catalogStatus();
     }
-    return ownStatus.inCatalogue();
+    return reportedStatus.catalogStatus();
   }
 
   /**
@@ -127,11 +130,11 @@ record InstanceDetails(
     // Eureka ignores an override that equals the effective status. A drain is stored anyway,
     // because in Mooring an instance can clear its reported OUT_OF_SERVICE by re-registering.
     boolean mayBeIgnored = next != NO_OVERRIDE && next != InstanceStatus.OUT_OF_SERVICE;
-    if (mayBeIgnored && next.inCatalogue() == status()) {
+    if (mayBeIgnored && next.catalogStatus() == status()) {
       return this;
     }
-    boolean becomesReady = next == InstanceStatus.UP && !ownStatus.isReady();
-    return withStatuses(becomesReady ? next : ownStatus, next, caller);
+    boolean becomesReady = next == InstanceStatus.UP && !reportedStatus.isReady();
+    return withStatuses(becomesReady ? next : reportedStatus, next, caller);
   }
 
   /**
@@ -142,11 +145,11 @@ record InstanceDetails(
    *     it unchanged
    */
   InstanceDetails withoutOverride(InstanceStatus nextOwn, Sender caller) {
-    if (!hasOverride() && ownStatus != InstanceStatus.OUT_OF_SERVICE) {
+    if (!hasOverride() && reportedStatus != InstanceStatus.OUT_OF_SERVICE) {
       return this;
     }
     return withStatuses(
-        nextOwn == InstanceStatus.UNKNOWN ? ownStatus : nextOwn, NO_OVERRIDE, caller);
+        nextOwn == InstanceStatus.UNKNOWN ? reportedStatus : nextOwn, NO_OVERRIDE, caller);
   }
 
   private InstanceDetails withStatuses(
@@ -158,18 +161,19 @@ record InstanceDetails(
 
   /** Clears {@link #unconfirmed} if the peer has reported the same override. */
   InstanceDetails confirmedBy(InstanceStatus reported) {
-    return reported == override ? withStatuses(ownStatus, override, Sender.PEER) : this;
+    return reported == override ? withStatuses(reportedStatus, override, Sender.PEER) : this;
   }
 
   InstanceDetails withSender(Sender next) {
-    return new InstanceDetails(fields, ownStatus, override, dirtyMs, registeredMs, next, false);
+    return new InstanceDetails(
+        fields, reportedStatus, override, dirtyMs, registeredMs, next, false);
   }
 
   /** Writes these details to the draft and sets the effective status. */
-  Draft storeIn(Draft draft) {
+  InstanceDraft writeTo(InstanceDraft draft) {
     JsonObject json = draft.details().clear();
     json.put("fields", fields)
-        .put("own", ownStatus.name())
+        .put("own", reportedStatus.name())
         .put("dirty", dirtyMs)
         .put("since", registeredMs);
     if (hasOverride()) {

@@ -17,10 +17,10 @@ enum InstanceStatus {
   /** Eureka's value for an instance that has no override. */
   static final InstanceStatus NO_OVERRIDE = UNKNOWN;
 
-  private final Status inCatalogue;
+  private final Status catalogStatus;
 
-  InstanceStatus(Status inCatalogue) {
-    this.inCatalogue = inCatalogue;
+  InstanceStatus(Status catalogStatus) {
+    this.catalogStatus = catalogStatus;
   }
 
   static InstanceStatus of(Status status) {
@@ -61,8 +61,8 @@ enum InstanceStatus {
     return text == null || text.isEmpty() ? UNKNOWN : required(field, text);
   }
 
-  Status inCatalogue() {
-    return inCatalogue;
+  Status catalogStatus() {
+    return catalogStatus;
   }
 
   /** Returns whether an instance that reports this status is capable of serving traffic. */

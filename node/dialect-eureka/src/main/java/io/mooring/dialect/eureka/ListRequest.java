@@ -1,7 +1,7 @@
 package io.mooring.dialect.eureka;
 
-import io.mooring.dialect.RegistryAccess.Reading;
-import io.mooring.dialect.eureka.Format.EncodedApplication;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
+import io.mooring.dialect.eureka.ResponseFormat.EncodedApplication;
 import io.mooring.registry.web.BodySegment;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** A request for instances, with the catalog reading that serves it. Thread-safe. */
-record ListRequest(Exchange exchange, Reading reading, Format format) {
+record ListRequest(Exchange exchange, CatalogReading reading, ResponseFormat format) {
 
   /**
    * Encodes an application. Each segment is charged to the request as soon as it is complete, so

@@ -3,8 +3,8 @@ package io.mooring.dialect.eureka;
 import io.mooring.api.error.EtcdException;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.store.Requester;
-import io.mooring.dialect.eureka.Instances.Heartbeat;
-import io.mooring.dialect.eureka.Instances.Outcome;
+import io.mooring.dialect.eureka.InstanceOperations.Heartbeat;
+import io.mooring.dialect.eureka.InstanceOperations.Outcome;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.Exchange;
 import io.vertx.core.Future;
@@ -72,17 +72,17 @@ final class PeerBatch {
       String id,
       Heartbeat heartbeat,
       InstanceStatus status,
-      @Nullable Registration registration) {
+      @Nullable EurekaRegistration registration) {
 
     /** Parses an item, or throws an {@link EtcdException} that describes the problem. */
     static Item parse(Fields sent) {
       Action action = Action.named(sent.text("action"));
-      Registration registration = null;
+      EurekaRegistration registration = null;
       if (action == Action.REGISTER) {
         if (!(sent.value("instanceInfo") instanceof JsonObject document)) {
           throw Exchange.invalid("Missing instanceInfo");
         }
-        registration = Registration.parse(document);
+        registration = EurekaRegistration.parse(document);
         if (!registration.app().equalsIgnoreCase(sent.text("appName"))) {
           throw Exchange.invalid(
               "Mismatched appName: the replication item and its instanceInfo differ");
@@ -97,12 +97,12 @@ final class PeerBatch {
     }
   }
 
-  private final Instances instances;
-  private final PeerRefusals refusals;
+  private final InstanceOperations instances;
+  private final PeerRejectionLog rejections;
 
-  PeerBatch(Instances instances, PeerRefusals refusals) {
+  PeerBatch(InstanceOperations instances, PeerRejectionLog rejections) {
     this.instances = instances;
-    this.refusals = refusals;
+    this.rejections = rejections;
   }
 
   /** Returns the items of a batch, or throws an {@link EtcdException} if the batch is malformed. */
@@ -113,7 +113,7 @@ final class PeerBatch {
       throw Exchange.invalid(
           "replicationList must be an array of at most " + MAX_ITEMS + " objects");
     }
-    return new Fields(batch, Registration.SYNTAX).objects("replicationList");
+    return new Fields(batch, EurekaRegistration.SYNTAX).objects("replicationList");
   }
 
   /** Applies a batch, and returns the response body. */
@@ -126,7 +126,7 @@ final class PeerBatch {
           lastOfInstance
               .getOrDefault(instance, Future.succeededFuture())
               .compose(previous -> apply(requester, Item.parse(item)))
-              .recover(cause -> resultOfRefusal(instance, cause));
+              .recover(cause -> resultOfFailure(instance, cause));
       lastOfInstance.put(instance, result);
       results.add(result);
     }
@@ -158,11 +158,12 @@ final class PeerBatch {
         .map(newer -> newer.map(document -> result.put("responseEntity", document)).orElse(result));
   }
 
-  private Future<JsonObject> resultOfRefusal(String instance, Throwable cause) {
-    if (!(cause instanceof EtcdException refusal) || !Refusals.isAboutInstance(refusal.error())) {
+  private Future<JsonObject> resultOfFailure(String instance, Throwable cause) {
+    if (!(cause instanceof EtcdException rejection)
+        || !ErrorResponses.isInstanceSpecific(rejection.error())) {
       return Future.failedFuture(cause);
     }
-    refusals.add(instance, refusal.error());
+    rejections.add(instance, rejection.error());
     return Future.succeededFuture(JsonObject.of("statusCode", 400));
   }
 }

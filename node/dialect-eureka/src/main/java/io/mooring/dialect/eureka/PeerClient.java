@@ -29,7 +29,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** HTTP client for one Eureka server. Confined to its event loop. */
-final class PeerClient implements Peer.Server {
+final class PeerClient implements PeerReplicator.Server {
 
   /** Timeout for connecting, and for a response that makes no progress. */
   private static final long IDLE_TIMEOUT_MS = 10_000;
@@ -92,20 +92,20 @@ final class PeerClient implements Peer.Server {
   public Future<JsonArray> post(JsonArray items) {
     return request(HttpMethod.POST, "peerreplication/batch/")
         .compose(request -> send(request, items))
-        .recover(PeerClient::withoutBody)
+        .recover(PeerClient::redactParseError)
         .timeout(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS)
         .onFailure(cause -> failures++);
   }
 
   /** Fetches the full list or the delta. */
-  Future<List<PeerList.Entry>> list(String path, PeerRefusals refusals) {
+  Future<List<PeerList.Entry>> list(String path, PeerRejectionLog rejections) {
     return request(HttpMethod.GET, path)
         .compose(
             request ->
                 fetch(request)
                     .expecting(HttpResponseExpectation.SC_OK)
-                    .compose(response -> PeerList.read(response, refusals))
-                    .recover(PeerClient::withoutBody)
+                    .compose(response -> PeerList.read(response, rejections))
+                    .recover(PeerClient::redactParseError)
                     .timeout(LIST_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                     .onFailure(cause -> request.reset()))
         .onFailure(cause -> failures++);
@@ -122,7 +122,7 @@ final class PeerClient implements Peer.Server {
             request ->
                 fetch(request)
                     .compose(PeerClient::documentOf)
-                    .recover(PeerClient::withoutBody)
+                    .recover(PeerClient::redactParseError)
                     .timeout(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                     .onFailure(cause -> request.reset()));
   }
@@ -131,7 +131,7 @@ final class PeerClient implements Peer.Server {
    * Replaces JSON parse errors, whose messages quote the response and would leak it into the server
    * log.
    */
-  private static <T> Future<T> withoutBody(Throwable cause) {
+  private static <T> Future<T> redactParseError(Throwable cause) {
     return cause instanceof DecodeException || cause instanceof JsonProcessingException
         ? Future.failedFuture("invalid JSON in the response")
         : Future.failedFuture(cause);

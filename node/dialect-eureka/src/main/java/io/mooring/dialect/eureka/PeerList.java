@@ -3,7 +3,7 @@ package io.mooring.dialect.eureka;
 import io.mooring.api.error.EtcdException;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Status;
-import io.mooring.dialect.eureka.Documents.ActionType;
+import io.mooring.dialect.eureka.InstanceDocuments.ActionType;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
@@ -27,14 +27,14 @@ final class PeerList {
    * Matches names that are safe in a URL path. Servers and their firewalls reject some other
    * characters, even when they are percent-encoded.
    */
-  private static final Pattern FITS_A_PATH = Pattern.compile("[\\w:@-][\\w .:@-]*");
+  private static final Pattern PATH_SAFE_NAME = Pattern.compile("[\\w:@-][\\w .:@-]*");
 
   /** The parts of an instance that can change without a new {@code lastDirtyTimestamp}. */
   record State(Status status, InstanceStatus override, int metadataHash) {
 
-    static State of(Registration listed) {
+    static State of(EurekaRegistration listed) {
       return new State(
-          listed.status().inCatalogue(), listed.override(), listed.metadata().hashCode());
+          listed.status().catalogStatus(), listed.override(), listed.metadata().hashCode());
     }
 
     static State of(Instance instance, InstanceDetails.Summary details) {
@@ -53,15 +53,15 @@ final class PeerList {
       long dirtyMs,
       State state,
       boolean deleted,
-      @Nullable Registration document) {}
+      @Nullable EurekaRegistration document) {}
 
-  private final PeerRefusals refusals;
+  private final PeerRejectionLog rejections;
   private final JsonParser parser;
   private final List<Entry> entries = new ArrayList<>();
   private boolean hasRoot;
 
-  private PeerList(ReadStream<Buffer> body, PeerRefusals refusals) {
-    this.refusals = refusals;
+  private PeerList(ReadStream<Buffer> body, PeerRejectionLog rejections) {
+    this.rejections = rejections;
     this.parser = JsonParser.newParser(body);
   }
 
@@ -69,8 +69,8 @@ final class PeerList {
    * Parses a JSON body. Skips the instances that Mooring itself replicated to the server, and those
    * that are invalid.
    */
-  static Future<List<Entry>> read(ReadStream<Buffer> body, PeerRefusals refusals) {
-    return new PeerList(body, refusals).read();
+  static Future<List<Entry>> read(ReadStream<Buffer> body, PeerRejectionLog rejections) {
+    return new PeerList(body, rejections).read();
   }
 
   private Future<List<Entry>> read() {
@@ -111,10 +111,11 @@ final class PeerList {
       return;
     }
     try {
-      Registration listed = Registration.parse(document);
+      EurekaRegistration listed = EurekaRegistration.parse(document);
       boolean deleted = ActionType.DELETED.name().equals(document.getValue("actionType"));
       boolean hasPath =
-          FITS_A_PATH.matcher(listed.app()).matches() && FITS_A_PATH.matcher(listed.id()).matches();
+          PATH_SAFE_NAME.matcher(listed.app()).matches()
+              && PATH_SAFE_NAME.matcher(listed.id()).matches();
       entries.add(
           new Entry(
               listed.app(),
@@ -125,7 +126,7 @@ final class PeerList {
               hasPath ? null : listed));
     } catch (EtcdException malformed) {
       Object id = document.getValue("instanceId", document.getValue("hostName"));
-      refusals.add(document.getValue("app") + "/" + id, malformed.error());
+      rejections.add(document.getValue("app") + "/" + id, malformed.error());
     }
   }
 }

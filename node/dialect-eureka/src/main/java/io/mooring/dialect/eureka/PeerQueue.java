@@ -7,8 +7,8 @@ import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
-import io.mooring.dialect.RegistryAccess.Named;
-import io.mooring.dialect.eureka.Instances.Outcome;
+import io.mooring.dialect.RegistryAccess.NamedInstance;
+import io.mooring.dialect.eureka.InstanceOperations.Outcome;
 import io.mooring.dialect.eureka.PeerBatch.Action;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -44,9 +44,9 @@ import org.jspecify.annotations.Nullable;
  * carry a new status. The override is deleted first because a Register sets one only if the server
  * has none, and never removes one.
  *
- * <p>Confined to the event loop of its {@link Peer}.
+ * <p>Confined to the event loop of its {@link PeerReplicator}.
  */
-final class PeerQueue implements CatalogueCursor.Follower {
+final class PeerQueue implements CatalogueCursor.ChangeConsumer {
 
   /** Matches the batch size of Eureka servers. */
   static final int BATCH_ITEMS = 250;
@@ -62,7 +62,7 @@ final class PeerQueue implements CatalogueCursor.Follower {
    * renewed less often than the default.
    */
   private static final long MAX_INTERVAL_MS =
-      TimeUnit.SECONDS.toMillis(Registration.DEFAULT_INTERVAL_SECONDS);
+      TimeUnit.SECONDS.toMillis(EurekaRegistration.DEFAULT_INTERVAL_SECONDS);
 
   /**
    * The {@code sid} that marks documents sent by Mooring, so that they are never copied back.
@@ -71,21 +71,21 @@ final class PeerQueue implements CatalogueCursor.Follower {
   private static final String SENT_BY_MOORING = "mooring";
 
   /** A batch item, with the instance's state at the time it was queued. */
-  record Item(Action action, Named named) {
+  record Item(Action action, NamedInstance named) {
 
     JsonObject toJson() {
-      JsonObject document = Documents.of(named);
+      JsonObject document = InstanceDocuments.of(named);
       JsonObject json =
           new JsonObject()
               .put("appName", document.getString("app"))
-              .put("id", Documents.idOf(document))
+              .put("id", InstanceDocuments.idOf(document))
               .put("lastDirtyTimestamp", Long.parseLong(document.getString("lastDirtyTimestamp")))
               .put("status", status().name())
               .put("action", action.wireName());
       if (action == Action.REGISTER) {
         document.put(
             "leaseInfo",
-            Registration.defaultLease()); // matches the interval of the heartbeat rounds
+            EurekaRegistration.defaultLease()); // matches the interval of the heartbeat rounds
         document.getMap().putIfAbsent("sid", SENT_BY_MOORING);
         json.put("instanceInfo", document);
       }
@@ -137,7 +137,7 @@ final class PeerQueue implements CatalogueCursor.Follower {
     if (!change.service().namespace().equals(namespace)) {
       return;
     }
-    Named named = new Named(change.service(), change.instance());
+    NamedInstance named = new NamedInstance(change.service(), change.instance());
     InstanceDetails.Summary ofPeer = detailsIfFromPeer(named.instance());
     if (ofPeer == null) {
       queue(new Item(actionFor(change), named));
@@ -152,13 +152,13 @@ final class PeerQueue implements CatalogueCursor.Follower {
 
   private void queue(Item item) {
     if (changes.size() < MAX_CHANGES || changes.containsKey(item.named.name())) {
-      changes.merge(item.named.name(), item, PeerQueue::superseded);
+      changes.merge(item.named.name(), item, PeerQueue::merge);
     } else {
       repairInNextRound();
     }
   }
 
-  private static Item overrideItem(Named named, InstanceDetails.Summary ofPeer) {
+  private static Item overrideItem(NamedInstance named, InstanceDetails.Summary ofPeer) {
     boolean removed = ofPeer.override() == InstanceStatus.NO_OVERRIDE;
     return new Item(removed ? Action.DELETE_OVERRIDE : Action.SET_OVERRIDE, named);
   }
@@ -177,7 +177,7 @@ final class PeerQueue implements CatalogueCursor.Follower {
    * Merges two items for the same instance. If the older one changes the override, the override
    * must still be deleted before a Register.
    */
-  private static Item superseded(Item older, Item newer) {
+  private static Item merge(Item older, Item newer) {
     boolean aboutOverride =
         older.action == Action.DELETE_OVERRIDE || older.action == Action.SET_OVERRIDE;
     if (aboutOverride && newer.action == Action.REGISTER) {
@@ -203,7 +203,7 @@ final class PeerQueue implements CatalogueCursor.Follower {
         InstanceDetails.Summary ofPeer = detailsIfFromPeer(instance);
         if (ofPeer != null) {
           if (ofPeer.unconfirmed() && roundAction != Action.HEARTBEAT) {
-            queue(overrideItem(new Named(service.fullName(), instance), ofPeer));
+            queue(overrideItem(new NamedInstance(service.fullName(), instance), ofPeer));
           }
           continue;
         }
@@ -228,8 +228,8 @@ final class PeerQueue implements CatalogueCursor.Follower {
   // Batches.
 
   /**
-   * Removes and returns the next batch. The caller must report its result to {@link #answered} or
-   * {@link #failed}.
+   * Removes and returns the next batch. The caller must report its result to {@link
+   * #onBatchSucceeded} or {@link #onBatchFailed}.
    */
   List<Item> takeBatch(CatalogueView view) {
     List<Item> batch = new ArrayList<>();
@@ -242,7 +242,7 @@ final class PeerQueue implements CatalogueCursor.Follower {
       }
     }
     while (!round.isEmpty() && batch.size() < BATCH_ITEMS) {
-      Named named = current(view, round.remove());
+      NamedInstance named = current(view, round.remove());
       if (named != null) {
         batch.add(new Item(roundAction, named));
       }
@@ -264,11 +264,11 @@ final class PeerQueue implements CatalogueCursor.Follower {
   }
 
   /** Queues the follow-up registrations that the server's results require. */
-  void answered(List<Item> batch, JsonArray results, CatalogueView view) {
+  void onBatchSucceeded(List<Item> batch, JsonArray results, CatalogueView view) {
     for (int i = 0; i < Math.min(batch.size(), results.size()); i++) {
       Item item = batch.get(i);
       if (needsRegistration(item.action, results.getValue(i))) {
-        Named named = current(view, item.named.name());
+        NamedInstance named = current(view, item.named.name());
         if (named != null) {
           changes.putIfAbsent(named.name(), new Item(Action.REGISTER, named));
         }
@@ -284,12 +284,12 @@ final class PeerQueue implements CatalogueCursor.Follower {
   }
 
   /** Requeues the items of a failed batch, unless newer changes supersede them. */
-  void failed(List<Item> batch) {
+  void onBatchFailed(List<Item> batch) {
     for (Item item : batch) {
       if (item.action == Action.HEARTBEAT) {
         round.add(item.named.name());
       } else {
-        changes.merge(item.named.name(), item, (newer, lost) -> superseded(lost, newer));
+        changes.merge(item.named.name(), item, (newer, lost) -> merge(lost, newer));
       }
     }
   }
@@ -299,7 +299,7 @@ final class PeerQueue implements CatalogueCursor.Follower {
   /**
    * Returns the instance's current state, or null if it no longer exists or now belongs to a peer.
    */
-  private static @Nullable Named current(CatalogueView view, InstanceName name) {
+  private static @Nullable NamedInstance current(CatalogueView view, InstanceName name) {
     Service service = view.service(name.service());
     if (service == null) {
       return null;
@@ -308,7 +308,7 @@ final class PeerQueue implements CatalogueCursor.Follower {
     if (found.isEmpty() || isFromPeer(found.get(0))) {
       return null;
     }
-    return new Named(name.service(), found.get(0));
+    return new NamedInstance(name.service(), found.get(0));
   }
 
   private static boolean isFromPeer(Instance instance) {
@@ -321,6 +321,6 @@ final class PeerQueue implements CatalogueCursor.Follower {
   }
 
   private static InstanceStatus overrideOf(@Nullable Instance instance) {
-    return instance == null ? InstanceStatus.NO_OVERRIDE : Documents.overrideOf(instance);
+    return instance == null ? InstanceStatus.NO_OVERRIDE : InstanceDocuments.overrideOf(instance);
   }
 }

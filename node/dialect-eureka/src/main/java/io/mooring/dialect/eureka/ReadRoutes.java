@@ -2,7 +2,7 @@ package io.mooring.dialect.eureka;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
-import io.mooring.catalogue.History;
+import io.mooring.catalogue.ChangeHistory;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
@@ -23,7 +23,7 @@ final class ReadRoutes {
 
   /** State shared by all of a member's event loops. */
   record Shared(
-      Applications applications, Deltas deltas, DeltaCoverage coverage, FirstCopy firstCopy) {}
+      Applications applications, Deltas deltas, DeltaCoverage coverage, InitialSync firstCopy) {}
 
   /** Looks up one application or instance. Runs on a reader thread. */
   @FunctionalInterface
@@ -37,7 +37,7 @@ final class ReadRoutes {
   private final Applications applications;
   private final Deltas deltas;
   private final DeltaCoverage coverage;
-  private final FirstCopy firstCopy;
+  private final InitialSync firstCopy;
 
   ReadRoutes(RegistryAccess registry, DialectLoop loop, Shared shared) {
     this.registry = registry;
@@ -59,35 +59,36 @@ final class ReadRoutes {
   }
 
   private Future<HttpReply> all(Exchange exchange) {
-    String address = exchange.caller();
-    return readList(exchange, Format.ofList(exchange))
+    String address = exchange.callerAddress();
+    return readList(exchange, ResponseFormat.ofList(exchange))
         .compose(
             request -> {
               long nowMs = registry.unixMs();
               Future<HttpReply> list = applications.all(loop, request);
               return isCurrent()
-                  ? list.onSuccess(sent -> coverage.listAnswered(address, nowMs))
+                  ? list.onSuccess(sent -> coverage.recordListResponse(address, nowMs))
                   : list;
             });
   }
 
   private Future<HttpReply> delta(Exchange exchange) {
-    if (registry.hasLostLeader()) {
+    if (registry.isLeaderlessOrLagging()) {
       throw EtcdError.NO_LEADER.exception(); // makes the client fail over to its next URL
     }
-    String address = exchange.caller();
-    return readList(exchange, Format.ofList(exchange)).compose(request -> delta(request, address));
+    String address = exchange.callerAddress();
+    return readList(exchange, ResponseFormat.ofList(exchange))
+        .compose(request -> delta(request, address));
   }
 
   private Future<HttpReply> delta(ListRequest request, String address) {
     long nowMs = registry.unixMs();
-    History history = request.reading().view().history();
+    ChangeHistory history = request.reading().view().history();
     long sinceOutageNs = registry.sinceOutageNs(DeltaCoverage.LONG_OUTAGE_NS);
     Advice advice = coverage.adviceFor(address, history, sinceOutageNs, nowMs);
     if (isCurrent()) {
       return deltas
           .delta(loop, request, advice, nowMs)
-          .onSuccess(sent -> coverage.deltaAnswered(address, nowMs));
+          .onSuccess(sent -> coverage.recordDeltaResponse(address, nowMs));
     }
     if (advice == Advice.RESYNC) {
       // A resync would make the client replace its copy with a list that may be older.
@@ -103,7 +104,7 @@ final class ReadRoutes {
 
   private Future<HttpReply> withVip(Exchange exchange, VipField field) {
     String vip = exchange.path("vip");
-    return readList(exchange, Format.of(exchange))
+    return readList(exchange, ResponseFormat.of(exchange))
         .compose(request -> applications.withVip(loop, request, field, vip));
   }
 
@@ -111,11 +112,11 @@ final class ReadRoutes {
    * Reads the catalog and then clears the request's deadline. The deadline guards against a missing
    * leader, and encoding a large registry may take longer.
    */
-  private Future<ListRequest> readList(Exchange exchange, Format format) {
+  private Future<ListRequest> readList(Exchange exchange, ResponseFormat format) {
     return read(exchange, format, Consistency.LOCAL)
         .map(
             request -> {
-              exchange.endDeadline();
+              exchange.cancelDeadline();
               return request;
             });
   }
@@ -154,11 +155,12 @@ final class ReadRoutes {
 
   private Future<Optional<HttpReply>> lookUp(
       Exchange exchange, Lookup lookup, Consistency consistency) {
-    return read(exchange, Format.of(exchange), consistency)
+    return read(exchange, ResponseFormat.of(exchange), consistency)
         .compose(request -> loop.offLoop(() -> Optional.ofNullable(lookup.find(request))));
   }
 
-  private Future<ListRequest> read(Exchange exchange, Format format, Consistency consistency) {
+  private Future<ListRequest> read(
+      Exchange exchange, ResponseFormat format, Consistency consistency) {
     // Check before the read, so that the view contains everything that the initial sync copied.
     if (!firstCopy.allowsLists(registry)) {
       throw Exchange.error(

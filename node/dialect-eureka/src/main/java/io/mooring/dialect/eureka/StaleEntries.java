@@ -1,7 +1,7 @@
 package io.mooring.dialect.eureka;
 
 import io.mooring.catalogue.Change;
-import io.mooring.catalogue.History;
+import io.mooring.catalogue.ChangeHistory;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * {@link PeerQueue} sets, and then lists those instances as its own. They are therefore matched by
  * the names under which Mooring lists them, regardless of their keys.
  *
- * <p>Each {@link CopyRound} has its own instance, which is confined to its event loop.
+ * <p>Each {@link SyncRound} has its own instance, which is confined to its event loop.
  */
 final class StaleEntries {
 
@@ -40,18 +40,19 @@ final class StaleEntries {
   private record Name(String app, String escapedId) {
 
     static Name of(Entry entry) {
-      return new Name(entry.app(), RegistryAccess.segment(entry.id()));
+      return new Name(entry.app(), RegistryAccess.escapeSegment(entry.id()));
     }
 
     static Name of(ServiceName service, Instance instance) {
-      String id = isEurekas(instance) ? instance.id() : RegistryAccess.segment(instance.id());
-      return new Name(Documents.appOf(service), id);
+      String id =
+          isEurekaInstance(instance) ? instance.id() : RegistryAccess.escapeSegment(instance.id());
+      return new Name(InstanceDocuments.appOf(service), id);
     }
   }
 
   private final RegistryAccess registry;
   private final Namespace namespace;
-  private final Set<Name> ofOtherProtocols = new HashSet<>();
+  private final Set<Name> otherApiInstances = new HashSet<>();
   private final Map<Name, Change> latestChanges = new HashMap<>();
 
   /** The history position of the first change that is not yet in {@link #latestChanges}. */
@@ -62,14 +63,14 @@ final class StaleEntries {
     this.namespace = namespace;
     for (Service service : registry.view().servicesOf(namespace)) {
       for (Instance instance : service.allInstances()) {
-        if (!isEurekas(instance)) {
-          ofOtherProtocols.add(Name.of(service.fullName(), instance));
+        if (!isEurekaInstance(instance)) {
+          otherApiInstances.add(Name.of(service.fullName(), instance));
         }
       }
     }
   }
 
-  private static boolean isEurekas(Instance instance) {
+  private static boolean isEurekaInstance(Instance instance) {
     return InstanceDetails.Summary.of(instance) != null;
   }
 
@@ -77,15 +78,15 @@ final class StaleEntries {
    * Returns whether an instance with this name was registered through another API when the round
    * started.
    */
-  boolean isOfOtherProtocol(Entry entry) {
-    return ofOtherProtocols.contains(Name.of(entry));
+  boolean belongsToOtherApi(Entry entry) {
+    return otherApiInstances.contains(Name.of(entry));
   }
 
   /**
    * Returns whether the instance was registered directly with Mooring, not by a peer, and was
    * recently removed.
    */
-  boolean hasLeftHere(Entry entry) {
+  boolean wasRemovedLocally(Entry entry) {
     Change change = changeSince(entry, EVICTION_MS);
     if (change == null || change.after() != null) {
       return false;
@@ -113,12 +114,12 @@ final class StaleEntries {
     if (change == null || Math.abs(registry.unixMs() - change.unixMs()) > maxAgeMs) {
       return null;
     }
-    return entry.dirtyMs() > Documents.dirtyMsOf(change.instance()) ? null : change;
+    return entry.dirtyMs() > InstanceDocuments.dirtyMsOf(change.instance()) ? null : change;
   }
 
   /** Catches up with the history, because instances keep changing while the round runs. */
   private void readHistory() {
-    History history = registry.view().history();
+    ChangeHistory history = registry.view().history();
     for (long number = Math.max(nextChange, history.start()); number < history.end(); number++) {
       Change change = history.get(number);
       if (change.service().namespace().equals(namespace)) {

@@ -1,7 +1,7 @@
 package io.mooring.dialect.eureka;
 
+import io.mooring.catalogue.InstanceCounts;
 import io.mooring.catalogue.Status;
-import io.mooring.catalogue.Tally;
 import java.util.EnumMap;
 import java.util.Map;
 
@@ -14,10 +14,10 @@ final class StatusCounts {
 
   private final Map<InstanceStatus, Integer> counts = new EnumMap<>(InstanceStatus.class);
 
-  static StatusCounts of(Tally tally) {
+  static StatusCounts of(InstanceCounts tally) {
     StatusCounts counts = new StatusCounts();
     for (Status status : Status.values()) {
-      counts.add(InstanceStatus.of(status), tally.with(status));
+      counts.add(InstanceStatus.of(status), tally.count(status));
     }
     return counts;
   }

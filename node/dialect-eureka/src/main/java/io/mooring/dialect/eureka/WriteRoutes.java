@@ -3,8 +3,8 @@ package io.mooring.dialect.eureka;
 import static io.mooring.registry.web.HttpTraffic.Type.RENEWAL;
 
 import io.mooring.catalogue.InstanceName;
-import io.mooring.dialect.eureka.Instances.Heartbeat;
-import io.mooring.dialect.eureka.Instances.Outcome;
+import io.mooring.dialect.eureka.InstanceOperations.Heartbeat;
+import io.mooring.dialect.eureka.InstanceOperations.Outcome;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
@@ -32,10 +32,10 @@ final class WriteRoutes {
 
   private static final String INSTANCE = "/eureka/apps/{app}/{id}";
 
-  private final Instances instances;
+  private final InstanceOperations instances;
   private final PeerBatch batches;
 
-  WriteRoutes(Instances instances, PeerBatch batches) {
+  WriteRoutes(InstanceOperations instances, PeerBatch batches) {
     this.instances = instances;
     this.batches = batches;
   }
@@ -64,7 +64,7 @@ final class WriteRoutes {
     if (!(body.getValue("instance") instanceof JsonObject document)) {
       throw Exchange.invalid("Missing instance");
     }
-    Registration sent = Registration.parse(document);
+    EurekaRegistration sent = EurekaRegistration.parse(document);
     if (!sent.app().equalsIgnoreCase(exchange.path("app"))) {
       throw Exchange.invalid("Mismatched appName: the path and the request body differ");
     }
@@ -81,7 +81,8 @@ final class WriteRoutes {
             "lastDirtyTimestamp", exchange.parameter("lastDirtyTimestamp"),
             "status", exchange.parameter("status"),
             "overriddenStatus", exchange.parameter("overriddenstatus"));
-    Heartbeat sent = Heartbeat.parse(new Fields(query, Registration.SYNTAX), senderOf(exchange));
+    Heartbeat sent =
+        Heartbeat.parse(new Fields(query, EurekaRegistration.SYNTAX), senderOf(exchange));
     return instances
         .heartbeat(exchange.requester(), name, sent)
         .compose(
@@ -98,7 +99,7 @@ final class WriteRoutes {
   private static HttpReply outdated(Exchange exchange, Optional<JsonObject> newer) {
     int status = Outcome.OUTDATED.statusCode();
     return newer
-        .map(document -> Format.of(exchange).instanceReply(status, document))
+        .map(document -> ResponseFormat.of(exchange).instanceReply(status, document))
         .orElse(HttpReply.empty(status));
   }
 

@@ -3,11 +3,11 @@
  * Start with {@code EurekaDialect}, which wires up the classes below.
  *
  * <pre>
- *   client ──► WriteRoutes ──┬─► Registration ──► Instances ──► the registry
- *   server ──► PeerBatch ────┤                                       │
- *   server ──► PeerCopier ───┘ (by CopyRound)                        │
- *   client ◄── Format ◄── Applications, Deltas ◄── Documents ◄───────┤
- *   server ◄── PeerClient ◄── Peer ◄── PeerQueue ◄───────────────────┘
+ *   client ──► WriteRoutes ──┬─► EurekaRegistration ──► InstanceOperations ──► the registry
+ *   server ──► PeerBatch ────┤                                                      │
+ *   server ──► PeerSyncer ───┘ (by SyncRound)                                       │
+ *   client ◄── ResponseFormat ◄── Applications, Deltas ◄── InstanceDocuments ◄──────┤
+ *   server ◄── PeerClient ◄── PeerReplicator ◄── PeerQueue ◄────────────────────────┘
  * </pre>
  *
  * <p>Requests are served on the member's client event loops, and lists are encoded on its reader

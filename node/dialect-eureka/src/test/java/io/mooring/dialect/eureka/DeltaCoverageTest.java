@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.catalogue.CatalogueFixture;
-import io.mooring.catalogue.History;
+import io.mooring.catalogue.ChangeHistory;
 import io.mooring.dialect.eureka.Deltas.Advice;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,14 +21,14 @@ class DeltaCoverageTest {
   private static final long FETCH_MS = 30_000;
 
   private final DeltaCoverage coverage = new DeltaCoverage();
-  private final History history = new CatalogueFixture().view().history();
+  private final ChangeHistory history = new CatalogueFixture().view().history();
   private long nowMs = 3_000_000;
   private long sinceOutageNs = Long.MAX_VALUE;
 
   @BeforeEach
   void start() {
     coverage.completeSinceMs(history, 0);
-    while (!DeltaCoverage.isResyncTurn(ADDRESS, nowMs)) {
+    while (!DeltaCoverage.isPeriodicResyncDue(ADDRESS, nowMs)) {
       nowMs += FETCH_MS;
     }
   }
@@ -39,9 +39,9 @@ class DeltaCoverageTest {
     for (int i = 0; i < times; i++) {
       nowMs += FETCH_MS;
       Advice advice = coverage.adviceFor(ADDRESS, history, sinceOutageNs, nowMs);
-      coverage.deltaAnswered(ADDRESS, nowMs);
+      coverage.recordDeltaResponse(ADDRESS, nowMs);
       if (advice == RESYNC) {
-        coverage.listAnswered(ADDRESS, nowMs);
+        coverage.recordListResponse(ADDRESS, nowMs);
       }
       all.add(advice);
     }
@@ -50,7 +50,7 @@ class DeltaCoverageTest {
 
   @Test
   void aClientThatKeepsUpFetchesTheWholeListOnceInTenMinutes() {
-    coverage.listAnswered(ADDRESS, nowMs);
+    coverage.recordListResponse(ADDRESS, nowMs);
     assertThat(fetch(40)).filteredOn(RESYNC::equals).hasSize(2);
   }
 
@@ -63,7 +63,7 @@ class DeltaCoverageTest {
   @Test
   @Covers("G4")
   void aClientThatWasAwayResyncs() {
-    coverage.listAnswered(ADDRESS, nowMs);
+    coverage.recordListResponse(ADDRESS, nowMs);
     nowMs += 2 * FETCH_MS;
     assertThat(fetch(1)).containsExactly(COMPARE);
     nowMs += 4 * FETCH_MS;
@@ -73,7 +73,7 @@ class DeltaCoverageTest {
   @Test
   @Covers("G4")
   void allClientsResyncUntilThoseOfALongOutageAreBack() {
-    coverage.listAnswered(ADDRESS, nowMs);
+    coverage.recordListResponse(ADDRESS, nowMs);
     sinceOutageNs = 0;
     assertThat(fetch(5)).containsOnly(RESYNC);
     sinceOutageNs = TimeUnit.SECONDS.toNanos(90);
@@ -84,9 +84,9 @@ class DeltaCoverageTest {
   @Covers({"G7", "G8"})
   void addressesBeyondTheLimitResyncUntilOthersAreForgotten() {
     for (int i = 0; i < DeltaCoverage.MAX_ADDRESSES; i++) {
-      coverage.listAnswered("other-" + i, nowMs);
+      coverage.recordListResponse("other-" + i, nowMs);
     }
-    coverage.listAnswered(ADDRESS, nowMs);
+    coverage.recordListResponse(ADDRESS, nowMs);
     assertThat(fetch(4)).containsOnly(RESYNC);
     assertThat(fetch(8)).endsWith(COMPARE);
   }

@@ -52,7 +52,7 @@ class EurekaFuzzTest {
         reporter,
         "Eureka's JSON",
         1_500,
-        mutator -> attempt(() -> check(Registration.parse(damaged(mutator, INSTANCE)))));
+        mutator -> attempt(() -> check(EurekaRegistration.parse(damaged(mutator, INSTANCE)))));
     assertBothOutcomes();
   }
 
@@ -70,7 +70,7 @@ class EurekaFuzzTest {
                 () -> {
                   JsonObject root = XmlReader.read(mutator.damage(xml, others));
                   if (root.getValue("instance") instanceof JsonObject document) {
-                    check(Registration.parse(document));
+                    check(EurekaRegistration.parse(document));
                   }
                 }));
     assertBothOutcomes();
@@ -86,7 +86,7 @@ class EurekaFuzzTest {
             attempt(
                 () -> {
                   for (Fields sent : PeerBatch.itemsOf(damaged(mutator, BATCH))) {
-                    Registration registration = PeerBatch.Item.parse(sent).registration();
+                    EurekaRegistration registration = PeerBatch.Item.parse(sent).registration();
                     if (registration != null) {
                       check(registration);
                     }
@@ -100,7 +100,7 @@ class EurekaFuzzTest {
       parse.run();
       accepted++;
     } catch (EtcdException refusal) {
-      assertThat(Refusals.replyFor(refusal.error()).status()).isEqualTo(400);
+      assertThat(ErrorResponses.replyFor(refusal.error()).status()).isEqualTo(400);
       refused++;
     } catch (DecodeException notJson) {
       // The pipeline refuses it before the dialect sees it.
@@ -112,13 +112,14 @@ class EurekaFuzzTest {
     assertThat(refused).isGreaterThan(50);
   }
 
-  private static void check(Registration sent) {
+  private static void check(EurekaRegistration sent) {
     assertThat(sent.ttlSeconds()).isPositive();
     assertThatCode(
             () -> {
               JsonObject stored = new JsonObject(sent.fields().encode());
-              assertThat(Registration.parse(stored).fields()).isEqualTo(sent.fields());
-              XmlReader.read(xmlOf(stored.put("metadata", Registration.toJson(sent.metadata()))));
+              assertThat(EurekaRegistration.parse(stored).fields()).isEqualTo(sent.fields());
+              XmlReader.read(
+                  xmlOf(stored.put("metadata", EurekaRegistration.toJson(sent.metadata()))));
             })
         .doesNotThrowAnyException();
     assertThat(sent.endpoints()).isNotEmpty();

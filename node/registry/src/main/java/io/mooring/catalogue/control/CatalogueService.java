@@ -13,7 +13,7 @@ import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.raft.Consensus;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
-import io.mooring.service.leader.LeaseClient;
+import io.mooring.service.leader.RenewalForwarder;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.HashMap;
@@ -42,7 +42,7 @@ public final class CatalogueService {
    * The maximum number of concurrent queries to the leader per list request. They compete with
    * client renewals.
    */
-  private static final int PARALLEL_QUESTIONS = 16;
+  private static final int MAX_PARALLEL_QUERIES = 16;
 
   private static final Access SOME_KEY = Access.reading(new KeyRange(new byte[1], null, true));
 
@@ -50,10 +50,10 @@ public final class CatalogueService {
   private final Consensus consensus;
   private final AccessControl access;
 
-  private final LeaseClient leases;
+  private final RenewalForwarder leases;
 
   public CatalogueService(
-      MemberInfo member, Consensus consensus, AccessControl access, LeaseClient leases) {
+      MemberInfo member, Consensus consensus, AccessControl access, RenewalForwarder leases) {
 
     this.member = member;
     this.consensus = consensus;
@@ -63,12 +63,12 @@ public final class CatalogueService {
   }
 
   /** An authenticated caller, and the member's view in which it was authorized. Thread-safe. */
-  public static final class Reader {
+  public static final class AuthorizedCaller {
 
     private final Caller caller;
     private final View view;
 
-    private Reader(Caller caller, View view) {
+    private AuthorizedCaller(Caller caller, View view) {
       this.caller = caller;
       this.view = view;
     }
@@ -94,10 +94,10 @@ public final class CatalogueService {
    * Authenticates a caller for reading. Any user is accepted, but sees only the keys that it may
    * read.
    */
-  public Future<Reader> reader(CallContext context) {
+  public Future<AuthorizedCaller> authenticateReader(CallContext context) {
     View view = consensus.view();
     return access
-        .callerWith(context, view, Access.need(Access.Need.USER))
+        .authenticateAndAuthorize(context, view, Access.need(Access.Privilege.USER))
         .map(
             caller -> {
               // A token with an old auth revision can read nothing. Report an error rather than an
@@ -105,7 +105,7 @@ public final class CatalogueService {
               if (Authorizer.check(view.auth(), caller, SOME_KEY) == EtcdError.OLD_AUTH_REVISION) {
                 throw EtcdError.OLD_AUTH_REVISION.exception();
               }
-              return new Reader(caller, view);
+              return new AuthorizedCaller(caller, view);
             });
   }
 
@@ -116,9 +116,10 @@ public final class CatalogueService {
    * @return a future that fails if the user has been deleted, or if the stream is anonymous and
    *     authentication has since been enabled
    */
-  public Future<Reader> refresh(CallContext context, Reader reader) {
+  public Future<AuthorizedCaller> refresh(CallContext context, AuthorizedCaller reader) {
     if (context.credentials().password() != null) {
-      return reader(context.derive(context.loop().nowNs() + LOGIN_WAIT_NS, context.credentials()));
+      return authenticateReader(
+          context.derive(context.loop().nowNs() + LOGIN_WAIT_NS, context.credentials()));
     }
     View view = consensus.view();
     AuthTable auth = view.auth();
@@ -126,7 +127,7 @@ public final class CatalogueService {
       EtcdError gone = reader.user().isEmpty() ? EtcdError.USER_EMPTY : EtcdError.PERMISSION_DENIED;
       return Future.failedFuture(gone.exception());
     }
-    return Future.succeededFuture(new Reader(Caller.timeless(reader.user()), view));
+    return Future.succeededFuture(new AuthorizedCaller(Caller.neverOutdated(reader.user()), view));
   }
 
   /** Returns the cluster ID, which a restore changes. */
@@ -149,13 +150,15 @@ public final class CatalogueService {
   }
 
   /** Authenticates a caller, and checks that it may write a key. */
-  public Future<Reader> writer(CallContext context, String key) {
+  public Future<AuthorizedCaller> authorizeWriter(CallContext context, String key) {
     View view = consensus.view();
     if (view.members().isLearner(member.memberId())) {
       return Future.failedFuture(EtcdError.LEARNER_UNSUPPORTED.exception());
     }
     Access writing = Access.writing(Keys.key(key).range());
-    return access.callerWith(context, view, writing).map(caller -> new Reader(caller, view));
+    return access
+        .authenticateAndAuthorize(context, view, writing)
+        .map(caller -> new AuthorizedCaller(caller, view));
   }
 
   /**
@@ -169,7 +172,9 @@ public final class CatalogueService {
     Map<Long, Long> times = new HashMap<>();
     Iterator<Long> ids = leaseIds.iterator();
     List<Future<Void>> lanes =
-        Stream.generate(() -> askEach(ids, deadlineNs, times)).limit(PARALLEL_QUESTIONS).toList();
+        Stream.generate(() -> queryEach(ids, deadlineNs, times))
+            .limit(MAX_PARALLEL_QUERIES)
+            .toList();
     // A leader that has lost its quorum can delay its responses past the deadline.
     Promise<Map<Long, Long>> result = context.loop().promise();
     var timer = context.loop().timer(LEADER_WAIT_NS, () -> result.tryComplete(Map.copyOf(times)));
@@ -182,7 +187,7 @@ public final class CatalogueService {
     return result.future();
   }
 
-  private Future<Void> askEach(Iterator<Long> ids, long deadlineNs, Map<Long, Long> times) {
+  private Future<Void> queryEach(Iterator<Long> ids, long deadlineNs, Map<Long, Long> times) {
     if (!ids.hasNext()) {
       return Future.succeededFuture();
     }
@@ -194,7 +199,7 @@ public final class CatalogueService {
               if (remainingNs != LeaseExpiry.UNKNOWN) {
                 times.put(id, remainingNs);
               }
-              return askEach(ids, deadlineNs, times);
+              return queryEach(ids, deadlineNs, times);
             });
   }
 }

@@ -1,15 +1,15 @@
 package io.mooring.catalogue.control;
 
-import io.mooring.admission.Reserve.Claim;
-import io.mooring.catalogue.Draft;
+import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.ReadResult;
 import io.mooring.catalogue.store.StoredKey;
-import io.mooring.catalogue.store.Transaction;
-import io.mooring.client.internal.ControlValue;
+import io.mooring.catalogue.store.TxnBuilder;
 import io.mooring.client.internal.InstanceRecord;
+import io.mooring.client.internal.OverrideValue;
 import io.vertx.core.json.JsonObject;
 import java.util.HashMap;
 import java.util.List;
@@ -24,39 +24,40 @@ import org.jspecify.annotations.Nullable;
 final class InstanceKeys {
 
   /** The reads that fetch one instance's keys. */
-  record Reads(InstanceName name, Read serving, Read standby, Read control) {
+  record Reads(InstanceName name, Read serving, Read standby, Read override) {
 
     Reads(InstanceName name) {
       this(
           name,
           Read.key(name.servingKey()),
           Read.key(name.standbyKey()),
-          Read.key(name.controlKey()));
+          Read.key(name.overrideKey()));
     }
 
     List<Read> all() {
-      return List.of(serving, standby, control);
+      return List.of(serving, standby, override);
     }
   }
 
   private final InstanceName name;
   private final StoredKey serving;
   private final StoredKey standby;
-  private final StoredKey control;
+  private final StoredKey override;
   private final JsonObject storedJson;
 
   /** The instance before any edit, or null if it does not exist. */
-  private final @Nullable Draft before;
+  private final @Nullable InstanceDraft before;
 
   InstanceKeys(Reads reads, ReadResult found) {
-    this(reads.name, found.one(reads.serving), found.one(reads.standby), found.one(reads.control));
+    this(reads.name, found.one(reads.serving), found.one(reads.standby), found.one(reads.override));
   }
 
-  private InstanceKeys(InstanceName name, StoredKey serving, StoredKey standby, StoredKey control) {
+  private InstanceKeys(
+      InstanceName name, StoredKey serving, StoredKey standby, StoredKey override) {
     this.name = name;
     this.serving = serving;
     this.standby = standby;
-    this.control = control;
+    this.override = override;
     this.storedJson = stored().json();
     this.before = draft();
   }
@@ -67,37 +68,37 @@ final class InstanceKeys {
         name,
         StoredKey.absent(name.servingKey()),
         StoredKey.absent(name.standbyKey()),
-        StoredKey.absent(name.controlKey()));
+        StoredKey.absent(name.overrideKey()));
   }
 
   boolean hasSameRevisions(InstanceKeys other) {
     return serving.modRevision() == other.serving.modRevision()
         && standby.modRevision() == other.standby.modRevision()
-        && control.modRevision() == other.control.modRevision();
+        && override.modRevision() == other.override.modRevision();
   }
 
   /** Returns the stored instance, or null if there is none. The caller must not modify it. */
-  @Nullable Draft before() {
+  @Nullable InstanceDraft before() {
     return before;
   }
 
   /** Returns a new draft of the stored instance, or null if there is none. */
-  @Nullable Draft draft() {
+  @Nullable InstanceDraft draft() {
     StoredKey stored = stored();
     if (!stored.exists()) {
       return null;
     }
-    return Draft.read(name, storedJson, serving.exists(), stored.leaseId());
+    return InstanceDraft.read(name, storedJson, serving.exists(), stored.leaseId());
   }
 
   /** Returns the parsed override. */
-  ControlValue control() {
-    return ControlValue.parseOrNone(control.text());
+  OverrideValue override() {
+    return OverrideValue.parseOrNone(override.text());
   }
 
   /** Returns whether the override is marked as orphaned. */
-  boolean isControlOrphaned() {
-    return ControlValue.orphanedSince(control.text()) != null;
+  boolean isOverrideOrphaned() {
+    return OverrideValue.orphanedSince(override.text()) != null;
   }
 
   private StoredKey stored() {
@@ -110,7 +111,7 @@ final class InstanceKeys {
    *
    * @param wanted null to remove the instance
    */
-  @Nullable Transaction write(@Nullable Draft wanted) {
+  @Nullable TxnBuilder write(@Nullable InstanceDraft wanted) {
     if (wanted == null) {
       return before == null ? null : removal();
     }
@@ -118,7 +119,7 @@ final class InstanceKeys {
       return null;
     }
     recordFailures(wanted);
-    InstanceRecord value = wanted.stored(control());
+    InstanceRecord value = wanted.toStored(override());
     return isStored(value, wanted.leaseId()) ? null : replacement(wanted, value);
   }
 
@@ -127,8 +128,8 @@ final class InstanceKeys {
    * it. Only compatibility API sessions need this field, so it is omitted from other values, whose
    * readers compare their bytes.
    */
-  private void recordFailures(Draft wanted) {
-    if (before == null || !Ownership.belongsToDialect(wanted)) {
+  private void recordFailures(InstanceDraft wanted) {
+    if (before == null || !InstanceOwnership.belongsToCompatibilityApi(wanted)) {
       return;
     }
     long modRevision = stored().modRevision();
@@ -140,7 +141,7 @@ final class InstanceKeys {
         boolean recovers = earlier.isFailing() && !check.isFailing();
         long revision = recovers ? modRevision : earlier.lastFailure(modRevision);
         if (revision != check.failedAtRevision()) {
-          wanted.put(check.failedAt(revision));
+          wanted.put(check.withFailedAtRevision(revision));
         }
       }
     }
@@ -153,19 +154,19 @@ final class InstanceKeys {
         && value.hasSameContent(InstanceRecord.of(storedJson, serving.exists()));
   }
 
-  private Transaction removal() {
-    Transaction write = ifUnchanged();
+  private TxnBuilder removal() {
+    TxnBuilder write = ifUnchanged();
     deleteIfPresent(serving, write);
     deleteIfPresent(standby, write);
     deleteAliveKeysNotIn(null, write);
     return write;
   }
 
-  private Transaction replacement(Draft wanted, InstanceRecord value) {
+  private TxnBuilder replacement(InstanceDraft wanted, InstanceRecord value) {
     StoredKey target = value.isServing() ? serving : standby;
     StoredKey other = value.isServing() ? standby : serving;
-    Transaction write = ifUnchanged().put(target.key(), value.encode(), wanted.leaseId());
-    for (HealthCheck check : wanted.renewing()) {
+    TxnBuilder write = ifUnchanged().put(target.key(), value.encode(), wanted.leaseId());
+    for (HealthCheck check : wanted.renewingChecks()) {
       write.put(name.aliveKey(check), "", check.leaseId());
     }
     deleteIfPresent(other, write);
@@ -178,7 +179,7 @@ final class InstanceKeys {
    * instances, but the statuses of existing ones must stay accurate. An instance that is out of
    * service may also be modified, because its value determines when it returns.
    */
-  private Claim claimOf(Draft wanted, InstanceRecord value) {
+  private Claim claimOf(InstanceDraft wanted, InstanceRecord value) {
     if (before == null) {
       boolean takesInstancesOut = name.service().ofNodes() && !value.isServing();
       return takesInstancesOut ? Claim.RECOVERY : Claim.NONE;
@@ -189,22 +190,22 @@ final class InstanceKeys {
     return !serving.exists() || resultsChange(before, wanted) ? Claim.RECOVERY : Claim.NONE;
   }
 
-  private static boolean resultsChange(Draft before, Draft wanted) {
+  private static boolean resultsChange(InstanceDraft before, InstanceDraft wanted) {
     return before.checks().stream().anyMatch(check -> !check.equals(wanted.check(check.id())));
   }
 
-  private Transaction ifUnchanged() {
-    return new Transaction().ifUnchanged(serving).ifUnchanged(standby).ifUnchanged(control);
+  private TxnBuilder ifUnchanged() {
+    return new TxnBuilder().ifUnchanged(serving).ifUnchanged(standby).ifUnchanged(override);
   }
 
-  private static void deleteIfPresent(StoredKey key, Transaction write) {
+  private static void deleteIfPresent(StoredKey key, TxnBuilder write) {
     if (key.exists()) {
       write.delete(key.key());
     }
   }
 
   /** Deletes the keys of TTL checks that had a lease and are being removed or losing that lease. */
-  private void deleteAliveKeysNotIn(@Nullable Draft wanted, Transaction write) {
+  private void deleteAliveKeysNotIn(@Nullable InstanceDraft wanted, TxnBuilder write) {
     if (before == null) {
       return;
     }

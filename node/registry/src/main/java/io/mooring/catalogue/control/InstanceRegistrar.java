@@ -2,19 +2,19 @@ package io.mooring.catalogue.control;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mooring.admission.Reserve.Claim;
+import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
-import io.mooring.catalogue.Admissions;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.RegistrationAdmission;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Decision;
@@ -22,9 +22,9 @@ import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.StoredKey;
-import io.mooring.catalogue.store.Transaction;
 import io.mooring.catalogue.store.Transactions;
-import io.mooring.client.internal.ControlValue;
+import io.mooring.catalogue.store.TxnBuilder;
+import io.mooring.client.internal.OverrideValue;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.lease.Lease;
@@ -32,7 +32,7 @@ import io.mooring.raft.Availability;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
 import io.mooring.service.call.AccessControl;
-import io.mooring.service.leader.LeaseClient;
+import io.mooring.service.leader.RenewalForwarder;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -50,8 +50,8 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>Check that the requester may write both the serving key and the standby key.
  *   <li>Read the instance's keys.
- *   <li>Enforce the {@link Ownership} rule, and apply the edit to a {@link Draft}.
- *   <li>Check any growth against the namespace's share; see {@link Admissions}.
+ *   <li>Enforce the {@link InstanceOwnership} rule, and apply the edit to a {@link InstanceDraft}.
+ *   <li>Check any growth against the namespace's share; see {@link RegistrationAdmission}.
  *   <li>Restart the timers of the checks being registered, and renew or grant the instance's
  *       leases.
  *   <li>Write the differences if the keys are unchanged, and otherwise read them again.
@@ -93,14 +93,14 @@ public final class InstanceRegistrar {
      *
      * @param own the stored instance if the same API registered it, and otherwise null
      */
-    Draft apply(@Nullable Draft own);
+    InstanceDraft apply(@Nullable InstanceDraft own);
   }
 
   /** Modifies an instance on behalf of the API that registered it. */
   @FunctionalInterface
   public interface Update {
     /** Returns the instance to store, which may be the argument, or null to remove it. */
-    @Nullable Draft apply(Draft own);
+    @Nullable InstanceDraft apply(InstanceDraft own);
   }
 
   /** Modifies, adds or removes an instance, regardless of which API registered it. */
@@ -111,7 +111,7 @@ public final class InstanceRegistrar {
      *
      * @param stored null if the instance does not exist
      */
-    @Nullable Draft apply(@Nullable Draft stored);
+    @Nullable InstanceDraft apply(@Nullable InstanceDraft stored);
   }
 
   private final Loop loop;
@@ -119,7 +119,7 @@ public final class InstanceRegistrar {
   private final Catalogue catalogue;
   private final AccessControl access;
   private final Transactions transactions;
-  private final LeaseClient leases;
+  private final RenewalForwarder leases;
   private final long minTtlSeconds;
 
   /**
@@ -133,7 +133,7 @@ public final class InstanceRegistrar {
       Catalogue catalogue,
       AccessControl access,
       Transactions transactions,
-      LeaseClient leases,
+      RenewalForwarder leases,
       long minTtlSeconds) {
     this.loop = loop;
     this.consensus = consensus;
@@ -145,7 +145,7 @@ public final class InstanceRegistrar {
   }
 
   /** Returns a requester with root access, for writes that the member makes on its own behalf. */
-  public Requester member() {
+  public Requester memberRequester() {
     return Requester.member(loop);
   }
 
@@ -156,54 +156,53 @@ public final class InstanceRegistrar {
   /**
    * Adds or replaces an instance. Completes once the write has reached this member's catalog.
    *
-   * @param door the name of the registering API; see {@link Ownership}
+   * @param api the name of the registering API; see {@link InstanceOwnership}
    */
   public Future<Void> register(
-      Requester requester, InstanceName name, String door, Registration registration) {
+      Requester requester, InstanceName name, String api, Registration registration) {
     Edit replace =
         stored -> {
           if (stored == null) {
             return registration.apply(null);
           }
-          Ownership.checkMayReplace(door, stored);
-          return registration.apply(Ownership.belongsTo(door, stored) ? stored : null);
+          InstanceOwnership.checkMayReplace(api, stored);
+          return registration.apply(InstanceOwnership.belongsTo(api, stored) ? stored : null);
         };
-    return edit(requester, name, replace, seemsNew(name))
+    return edit(requester, name, replace, isProbablyNew(name))
         .compose(existed -> catalogue.current(loop))
         .mapEmpty();
   }
 
-  private boolean seemsNew(InstanceName name) {
+  private boolean isProbablyNew(InstanceName name) {
     CatalogueView view = catalogue.view();
     return view.loaded()
         && !view.isIncomplete(name.service().namespace())
         && view.instance(name) == null
-        && view.controls().get(name.controlKey().getBytes(UTF_8)) == null;
+        && view.overrides().get(name.overrideKey().getBytes(UTF_8)) == null;
   }
 
   /**
    * Modifies an instance that the given API registered. Returns false if the instance does not
    * exist.
    */
-  public Future<Boolean> update(
-      Requester requester, InstanceName name, String door, Update update) {
+  public Future<Boolean> update(Requester requester, InstanceName name, String api, Update update) {
     Edit change =
         stored -> {
           if (stored == null) {
             return null;
           }
-          Ownership.checkMayChange(door, stored);
+          InstanceOwnership.checkMayChange(api, stored);
           return update.apply(stored);
         };
     return edit(requester, name, change);
   }
 
   /** Removes an instance. Returns false if it does not exist. */
-  public Future<Boolean> deregister(Requester requester, InstanceName name, String door) {
+  public Future<Boolean> deregister(Requester requester, InstanceName name, String api) {
     Edit remove =
         stored -> {
           if (stored != null) {
-            Ownership.checkMayReplace(door, stored);
+            InstanceOwnership.checkMayReplace(api, stored);
           }
           return null;
         };
@@ -255,7 +254,7 @@ public final class InstanceRegistrar {
     private final Edit edit;
 
     /** The catalog memory reserved for this edit; null until it needs any. */
-    private Admissions.@Nullable Grant admitted;
+    private RegistrationAdmission.@Nullable Grant admitted;
 
     /** The leases granted by any attempt so far. */
     private final Set<Long> granted = new HashSet<>();
@@ -279,10 +278,10 @@ public final class InstanceRegistrar {
      * @param seemsNew whether to assume that the keys are absent instead of reading them locally
      */
     Future<Boolean> run(boolean seemsNew) {
-      return (mayBeOptimistic(seemsNew) ? editOptimistically(seemsNew) : editInSteps())
-          .andThen(done -> endAdmissionWhenListed())
+      return (mayBeOptimistic(seemsNew) ? editOptimistically(seemsNew) : editSequentially())
+          .andThen(done -> releaseGrantWhenIndexed())
           .onSuccess(existed -> requester.markCaughtUp())
-          .compose(existed -> release(requester, unused).map(existed));
+          .compose(existed -> revokeUnused(requester, unused).map(existed));
     }
 
     /**
@@ -306,7 +305,7 @@ public final class InstanceRegistrar {
       return assumed
           .compose(keys -> decideOptimistically(keys, toRenew))
           .compose(
-              decision -> carryOut(assumed.result(), decision.write(), toRenew),
+              decision -> execute(assumed.result(), decision.write(), toRenew),
               rejected -> Future.succeededFuture(false))
           .compose(
               done ->
@@ -327,7 +326,7 @@ public final class InstanceRegistrar {
           (reusableId, ttlSeconds, claim) -> {
             if (reusableId != 0) {
               toRenew.add(reusableId);
-              return access.renewing(requester.context(), reusableId).map(reusableId);
+              return access.authorizeRenewal(requester.context(), reusableId).map(reusableId);
             }
             long leaseId = transactions.beginGrant(requester, ttlSeconds, claim);
             granted.add(leaseId);
@@ -339,8 +338,8 @@ public final class InstanceRegistrar {
      * Performs the renewals and the write. Returns whether the keys were as assumed and all leases
      * were renewed.
      */
-    private Future<Boolean> carryOut(
-        InstanceKeys assumed, @Nullable Transaction write, List<Long> toRenew) {
+    private Future<Boolean> execute(
+        InstanceKeys assumed, @Nullable TxnBuilder write, List<Long> toRenew) {
       if (write == null && toRenew.isEmpty() && !requester.isCaughtUp()) {
         return Future.succeededFuture(false); // the fallback starts with the required read
       }
@@ -360,7 +359,7 @@ public final class InstanceRegistrar {
      * Returns false on a conflict, and also on a rejection that the fallback may avoid or must
      * clean up after.
      */
-    private Future<Boolean> tryCommit(Transaction write) {
+    private Future<Boolean> tryCommit(TxnBuilder write) {
       return transactions
           .commit(requester, write)
           .map(Transactions.Result::succeeded)
@@ -379,15 +378,15 @@ public final class InstanceRegistrar {
      * retry fails.
      */
     private Future<Boolean> fallBack() {
-      Future<?> released = release(requester, written ? unused : granted);
+      Future<?> released = revokeUnused(requester, written ? unused : granted);
       granted.clear();
       // Once a write has been applied, the error must not imply that nothing was (P7).
-      return editInSteps()
+      return editSequentially()
           .recover(cause -> Future.failedFuture(written ? EtcdError.TIMEOUT.exception() : cause))
           .eventually(() -> released);
     }
 
-    private Future<Boolean> editInSteps() {
+    private Future<Boolean> editSequentially() {
       return transactions.updateAsync(
           requester,
           reads.all(),
@@ -398,8 +397,8 @@ public final class InstanceRegistrar {
                   this::renewOrGrant));
     }
 
-    private void endAdmissionWhenListed() {
-      Admissions.Grant grant = admitted;
+    private void releaseGrantWhenIndexed() {
+      RegistrationAdmission.Grant grant = admitted;
       if (grant != null) {
         catalogue.current(loop).onComplete(listed -> catalogue.admissions().release(grant));
       }
@@ -407,10 +406,10 @@ public final class InstanceRegistrar {
 
     private Future<Decision<Boolean>> decide(
         InstanceKeys keys,
-        BiFunction<ServiceName, Integer, Admissions.Grant> admission,
+        BiFunction<ServiceName, Integer, RegistrationAdmission.Grant> admission,
         LeaseSource source) {
-      Draft before = keys.before();
-      Draft wanted = apply(edit, keys.draft());
+      InstanceDraft before = keys.before();
+      InstanceDraft wanted = apply(edit, keys.draft());
       if (wanted == null) {
         return Future.succeededFuture(decision(keys, null));
       }
@@ -419,12 +418,12 @@ public final class InstanceRegistrar {
         admitted = admission.apply(wanted.name().service(), growthBytes);
       }
       if (before != null) {
-        restartRemovals(wanted, before);
+        restartRemovalTimers(wanted, before);
       }
       return attachLeases(wanted, before, source).map(ready -> decision(keys, wanted));
     }
 
-    private Decision<Boolean> decision(InstanceKeys keys, @Nullable Draft wanted) {
+    private Decision<Boolean> decision(InstanceKeys keys, @Nullable InstanceDraft wanted) {
       unused.clear();
       unused.addAll(granted);
       unused.addAll(leasesOf(keys.before()));
@@ -433,28 +432,32 @@ public final class InstanceRegistrar {
     }
 
     /** Renews or grants the leases that the draft requests, and attaches them to it. */
-    private Future<?> attachLeases(Draft wanted, @Nullable Draft before, LeaseSource source) {
+    private Future<?> attachLeases(
+        InstanceDraft wanted, @Nullable InstanceDraft before, LeaseSource source) {
       List<Future<?>> attached = new ArrayList<>();
       if (wanted.ownLeaseSeconds() > 0) {
         long leaseId =
-            before != null && Ownership.belongsTo(wanted.via(), before) ? before.leaseId() : 0;
+            before != null && InstanceOwnership.belongsTo(wanted.via(), before)
+                ? before.leaseId()
+                : 0;
         attached.add(
-            obtain(source, leaseId, wanted.ownLeaseSeconds(), Claim.NONE).map(wanted::lease));
+            obtainLease(source, leaseId, wanted.ownLeaseSeconds(), Claim.NONE).map(wanted::lease));
       }
-      for (HealthCheck check : wanted.renewing()) {
+      for (HealthCheck check : wanted.renewingChecks()) {
         HealthCheck earlier = before == null ? null : before.check(check.id());
         long leaseId = earlier == null ? 0 : earlier.leaseId();
         // An expired check needs a new lease to recover, even if the store is full.
         Claim claim = earlier == null ? Claim.NONE : Claim.RECOVERY;
         attached.add(
-            obtain(source, leaseId, check.ttlSeconds(), claim)
-                .map(lease -> wanted.put(check.onLease(lease))));
+            obtainLease(source, leaseId, check.ttlSeconds(), claim)
+                .map(lease -> wanted.put(check.withLease(lease))));
       }
       return Future.all(attached);
     }
 
     /** A lease can be reused only if it has the requested TTL. */
-    private Future<Long> obtain(LeaseSource source, long leaseId, long ttlSeconds, Claim claim) {
+    private Future<Long> obtainLease(
+        LeaseSource source, long leaseId, long ttlSeconds, Claim claim) {
       Lease lease = consensus.view().leases().get(leaseId);
       boolean fits = lease != null && lease.ttlSeconds() == Math.max(minTtlSeconds, ttlSeconds);
       return source.renewOrGrant(fits ? leaseId : 0, ttlSeconds, claim);
@@ -471,8 +474,8 @@ public final class InstanceRegistrar {
     }
   }
 
-  private static void restartRemovals(Draft wanted, Draft before) {
-    for (HealthCheck check : wanted.registered()) {
+  private static void restartRemovalTimers(InstanceDraft wanted, InstanceDraft before) {
+    for (HealthCheck check : wanted.registeredChecks()) {
       HealthCheck earlier = before.check(check.id());
       if (earlier != null) {
         wanted.put(check.replacing(earlier));
@@ -481,11 +484,11 @@ public final class InstanceRegistrar {
   }
 
   /** Returns the leases that members granted for an instance and its checks. */
-  private static Set<Long> leasesOf(@Nullable Draft instance) {
+  private static Set<Long> leasesOf(@Nullable InstanceDraft instance) {
     Set<Long> ids = new HashSet<>();
     if (instance != null) {
       instance.checks().forEach(check -> ids.add(check.leaseId()));
-      ids.add(Ownership.hasOwnLease(instance) ? instance.leaseId() : 0);
+      ids.add(InstanceOwnership.hasOwnLease(instance) ? instance.leaseId() : 0);
       ids.remove(0L);
     }
     return ids;
@@ -495,13 +498,14 @@ public final class InstanceRegistrar {
    * Revokes only leases that have no keys, because any client could have written a lease's ID into
    * a value.
    */
-  private Future<?> release(Requester requester, Set<Long> leaseIds) {
-    return Future.all(leaseIds.stream().map(id -> transactions.release(requester, id)).toList());
+  private Future<?> revokeUnused(Requester requester, Set<Long> leaseIds) {
+    return Future.all(
+        leaseIds.stream().map(id -> transactions.revokeIfUnused(requester, id)).toList());
   }
 
-  private static @Nullable Draft apply(Edit edit, @Nullable Draft stored) {
+  private static @Nullable InstanceDraft apply(Edit edit, @Nullable InstanceDraft stored) {
     boolean wasTooLarge = stored != null && !stored.fitsCatalogue();
-    Draft wanted;
+    InstanceDraft wanted;
     try {
       wanted = edit.apply(stored);
     } catch (IllegalArgumentException e) {
@@ -529,7 +533,7 @@ public final class InstanceRegistrar {
       return Future.succeededFuture(false);
     }
     return access
-        .renewing(requester.context(), leaseId)
+        .authorizeRenewal(requester.context(), leaseId)
         .compose(allowed -> leases.renew(leaseId))
         .map(ttlSeconds -> ttlSeconds > 0);
   }
@@ -620,7 +624,7 @@ public final class InstanceRegistrar {
     ToLongFunction<Instance> leaseIfUnchanged =
         instance -> {
           HealthCheck check = instance.check(checkId);
-          return check != null && isAliveIn(state, check) ? check.leaseId() : 0;
+          return check != null && isLiveWithState(state, check) ? check.leaseId() : 0;
         };
     Instance known = catalogue.view().instance(name);
     if (known != null && leaseIfUnchanged.applyAsLong(known) == 0) {
@@ -634,7 +638,7 @@ public final class InstanceRegistrar {
                     : writeCheck(requester, name, checkId, state, reason));
   }
 
-  private static boolean isAliveIn(HealthCheck.State state, HealthCheck check) {
+  private static boolean isLiveWithState(HealthCheck.State state, HealthCheck check) {
     return check.state() == state && check.leaseId() != 0;
   }
 
@@ -653,7 +657,8 @@ public final class InstanceRegistrar {
             return stored;
           }
           found.set(true);
-          return stored.renew(isAliveIn(state, check) ? check : check.with(state, reason));
+          return stored.renew(
+              isLiveWithState(state, check) ? check : check.withResult(state, reason));
         };
     return edit(requester, name, report)
         .compose(existed -> catalogue.current(loop))
@@ -665,7 +670,7 @@ public final class InstanceRegistrar {
    * runs as root, so permission for the override key is enough to change the instance.
    *
    * <p>The caller has seen the instance, so this also clears the override's {@linkplain
-   * OrphanedControls orphaned} mark.
+   * OrphanedOverrideSweeper orphaned} mark.
    */
   Future<?> reconcile(InstanceName name) {
     InstanceKeys.Reads reads = new InstanceKeys.Reads(name);
@@ -674,29 +679,31 @@ public final class InstanceRegistrar {
     all.add(alive);
     return transactions
         .update(
-            member(),
+            memberRequester(),
             all,
             found -> {
               InstanceKeys keys = new InstanceKeys(reads, found);
-              Draft draft = keys.draft();
+              InstanceDraft draft = keys.draft();
               if (draft != null) {
-                failLapsedChecks(draft, found.all(alive));
+                failExpiredChecks(draft, found.all(alive));
               }
-              return new Decision<>(keys.write(draft), keys.isControlOrphaned());
+              return new Decision<>(keys.write(draft), keys.isOverrideOrphaned());
             })
-        .compose(orphaned -> orphaned ? adoptControl(name) : Future.succeededFuture());
+        .compose(orphaned -> orphaned ? clearOrphanMark(name) : Future.succeededFuture());
   }
 
-  private Future<Void> adoptControl(InstanceName name) {
-    return ControlKeys.edit(transactions, member(), name, ControlValue::adopted).mapEmpty();
+  private Future<Void> clearOrphanMark(InstanceName name) {
+    return OverrideWriter.edit(
+            transactions, memberRequester(), name, OverrideValue::withoutOrphanMark)
+        .mapEmpty();
   }
 
-  private static void failLapsedChecks(Draft draft, List<StoredKey> aliveKeys) {
+  private static void failExpiredChecks(InstanceDraft draft, List<StoredKey> aliveKeys) {
     List<String> alive = aliveKeys.stream().map(StoredKey::key).toList();
     for (HealthCheck check : draft.checks()) {
       if (check.leaseId() != 0 && !alive.contains(draft.name().aliveKey(check))) {
         String reason = "not renewed within " + check.ttlSeconds() + " s";
-        draft.put(check.onLease(0).with(HealthCheck.State.CRITICAL, reason));
+        draft.put(check.withLease(0).withResult(HealthCheck.State.CRITICAL, reason));
       }
     }
   }

@@ -58,7 +58,7 @@ public final class Reconciler {
   }
 
   /** Returns a future that completes when the queue is empty and nothing is in progress. */
-  public Future<Void> idle() {
+  public Future<Void> whenIdle() {
     Promise<Void> idle = loop.promise();
     awaitingIdle.add(idle);
     pump();

@@ -37,7 +37,7 @@ public final class KeyWatch {
      * Called if the server cancels the watch, for example because its next changes have been
      * compacted.
      */
-    void onEnd();
+    void onCanceled();
   }
 
   private final LocalClient.Watch watch;
@@ -89,8 +89,8 @@ public final class KeyWatch {
     }
 
     @Override
-    public void onEnd(String refusal) {
-      listener.onEnd();
+    public void onEnd(String rejection) {
+      listener.onCanceled();
     }
   }
 }

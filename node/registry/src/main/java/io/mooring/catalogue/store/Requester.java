@@ -1,10 +1,10 @@
 package io.mooring.catalogue.store;
 
-import io.mooring.admission.Reserve.Claim;
+import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.eventloop.Loop;
 import io.mooring.service.call.CallContext;
+import io.mooring.service.call.CredentialCache;
 import io.mooring.service.call.Credentials;
-import io.mooring.service.call.PasswordLogins;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -18,7 +18,7 @@ public final class Requester {
    * The timeout for the member's own background work. It can be short, because such work is
    * retried.
    */
-  private static final long OWN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
+  private static final long BACKGROUND_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
 
   private final CallContext context;
   private boolean caughtUp;
@@ -35,7 +35,8 @@ public final class Requester {
    * Returns a requester with root access, for the member's own background work on an event loop.
    */
   public static Requester member(Loop loop) {
-    return of(new CallContext(loop, loop.nowNs() + OWN_TIMEOUT_NS, Credentials.MEMBER, false));
+    return of(
+        new CallContext(loop, loop.nowNs() + BACKGROUND_TIMEOUT_NS, Credentials.MEMBER, false));
   }
 
   /**
@@ -59,7 +60,8 @@ public final class Requester {
    * connection and deadline.
    */
   Requester forCleanup() {
-    return withDeadline(Math.max(context.deadlineNs(), context.loop().nowNs() + OWN_TIMEOUT_NS));
+    return withDeadline(
+        Math.max(context.deadlineNs(), context.loop().nowNs() + BACKGROUND_TIMEOUT_NS));
   }
 
   private Requester withDeadline(long deadlineNs) {
@@ -94,13 +96,13 @@ public final class Requester {
    * neither sent one.
    */
   public String fingerprint() {
-    PasswordLogins.Password password = context.credentials().password();
+    CredentialCache.Password password = context.credentials().password();
     return password == null ? "" : password.fingerprint();
   }
 
   /** Returns the context for a write that may use a full store's reserve, up to the given claim. */
   CallContext context(Claim claim) {
-    return claim == Claim.NONE ? context : context.onReserve(claim);
+    return claim == Claim.NONE ? context : context.withReserveClaim(claim);
   }
 
   /** Returns the context to pass to the member's services. */

@@ -1,6 +1,6 @@
 package io.mooring.catalogue.store;
 
-import io.mooring.admission.Reserve.Claim;
+import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
@@ -68,22 +68,26 @@ public final class Transactions {
 
   private final LocalClient client;
   private final int maxReplyBytes;
-  private final LeaseIds leaseIds;
-  private final Turns turns;
+  private final LeaseIdGenerator leaseIds;
+  private final PerKeyQueue contentionQueue;
 
   public Transactions(LocalClient client) {
     this(client, new SecureRandom());
   }
 
   private Transactions(LocalClient client, Random random) {
-    this(client, Integer.MAX_VALUE, new LeaseIds(random), new Turns(random));
+    this(client, Integer.MAX_VALUE, new LeaseIdGenerator(random), new PerKeyQueue(random));
   }
 
-  private Transactions(LocalClient client, int maxReplyBytes, LeaseIds leaseIds, Turns turns) {
+  private Transactions(
+      LocalClient client,
+      int maxReplyBytes,
+      LeaseIdGenerator leaseIds,
+      PerKeyQueue contentionQueue) {
     this.client = client;
     this.maxReplyBytes = maxReplyBytes;
     this.leaseIds = leaseIds;
-    this.turns = turns;
+    this.contentionQueue = contentionQueue;
   }
 
   /**
@@ -91,7 +95,7 @@ public final class Transactions {
    * the given size.
    */
   public Transactions withMaxReplyBytes(int bytes) {
-    return new Transactions(client, bytes, leaseIds, turns);
+    return new Transactions(client, bytes, leaseIds, contentionQueue);
   }
 
   /** Executes the reads atomically. */
@@ -114,15 +118,16 @@ public final class Transactions {
 
   /**
    * Reads the data for the response to a write that has been applied. Any failure becomes {@link
-   * ReplyBuffer#WRITTEN}, because a rejection would imply that the write was not applied (P7).
+   * ReplyBuffer#WRITE_APPLIED}, because a rejection would imply that the write was not applied
+   * (P7).
    */
   public Future<ReadResult> readAfterWrite(Requester requester, List<Read> reads) {
     return read(requester, Consistency.LINEARIZABLE, reads)
-        .recover(cause -> Future.failedFuture(ReplyBuffer.WRITTEN.exception()));
+        .recover(cause -> Future.failedFuture(ReplyBuffer.WRITE_APPLIED.exception()));
   }
 
   /** Executes a transaction once, without retrying. */
-  public Future<Result> commit(Requester requester, Transaction transaction) {
+  public Future<Result> commit(Requester requester, TxnBuilder transaction) {
     return client
         .txn(requester.context(transaction.claim()), transaction.request())
         .map(Result::of);
@@ -130,7 +135,8 @@ public final class Transactions {
 
   /**
    * Reads keys, decides on a write, and commits it. If a condition of the write fails, the update
-   * is retried until the requester's deadline. Contending updates are serialized by {@link Turns}.
+   * is retried until the requester's deadline. Contending updates are serialized by {@link
+   * PerKeyQueue}.
    *
    * @param reads executed linearizably
    * @param decide called once per attempt; an exception from it fails the update
@@ -152,16 +158,16 @@ public final class Transactions {
     return new Update<>(requester, reads, decide.andThen(Future::succeededFuture)).run();
   }
 
-  /** Returns whether updates of these keys are queued after a conflict; see {@link Turns}. */
+  /** Returns whether updates of these keys are queued after a conflict; see {@link PerKeyQueue}. */
   public boolean isContended(List<Read> reads) {
-    return turns.hasLineFor(reads);
+    return contentionQueue.hasQueueFor(reads);
   }
 
   /** Returns whether a write was rejected because the store is full, for any reason. */
   public static boolean isStoreFull(Throwable cause) {
     return EtcdException.is(cause, EtcdError.NO_SPACE)
-        || (cause instanceof EtcdException refused
-            && MooringError.of(refused.error().text()).orElse(null)
+        || (cause instanceof EtcdException rejected
+            && MooringError.of(rejected.error().text()).orElse(null)
                 == MooringError.TOO_LITTLE_SPACE);
   }
 
@@ -179,7 +185,7 @@ public final class Transactions {
     return grant(requester, ttlSeconds, Claim.NONE);
   }
 
-  /** Grants a lease for a transaction that is marked {@link Transaction#onReserve}. */
+  /** Grants a lease for a transaction that is marked {@link TxnBuilder#onReserve}. */
   public Future<Long> grantOnReserve(Requester requester, long ttlSeconds) {
     return grant(requester, ttlSeconds, Claim.REMOVAL);
   }
@@ -188,7 +194,7 @@ public final class Transactions {
    * Revokes a lease unless it has keys, even if the client has disconnected. Failures are ignored,
    * because an unused lease expires anyway.
    */
-  public Future<Void> release(Requester requester, long leaseId) {
+  public Future<Void> revokeIfUnused(Requester requester, long leaseId) {
     return client.revokeIfEmpty(requester.forCleanup().context(), leaseId).otherwiseEmpty();
   }
 
@@ -218,18 +224,18 @@ public final class Transactions {
     }
 
     Future<Updated<T>> run() {
-      return turns.hasLineFor(reads) ? inTurn() : attempt(this::inTurn);
+      return contentionQueue.hasQueueFor(reads) ? enqueue() : attempt(this::enqueue);
     }
 
-    private Future<Updated<T>> inTurn() {
-      return turns.take(requester.context().loop(), reads, this::untilDone);
+    private Future<Updated<T>> enqueue() {
+      return contentionQueue.enqueue(requester.context().loop(), reads, this::retryUntilDeadline);
     }
 
-    private Future<Updated<T>> untilDone() {
+    private Future<Updated<T>> retryUntilDeadline() {
       CallContext call = requester.context();
       return call.loop().nowNs() >= call.deadlineNs()
           ? Future.failedFuture(EtcdError.DEADLINE_EXCEEDED.exception())
-          : attempt(this::untilDone);
+          : attempt(this::retryUntilDeadline);
     }
 
     private Future<Updated<T>> attempt(Supplier<Future<Updated<T>>> afterConflict) {
@@ -239,13 +245,13 @@ public final class Transactions {
                 long readRevision = found.revision();
                 return decide
                     .apply(found)
-                    .compose(decision -> carryOut(decision, readRevision, afterConflict));
+                    .compose(decision -> execute(decision, readRevision, afterConflict));
               });
     }
 
-    private Future<Updated<T>> carryOut(
+    private Future<Updated<T>> execute(
         Decision<T> decision, long readRevision, Supplier<Future<Updated<T>>> afterConflict) {
-      Transaction write = decision.write();
+      TxnBuilder write = decision.write();
       if (write == null) {
         return Future.succeededFuture(new Updated<>(decision.result(), readRevision));
       }

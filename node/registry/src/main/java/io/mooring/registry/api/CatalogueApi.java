@@ -6,8 +6,8 @@ import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Subscriptions;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.config.catalogue.Source;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.ClientShares.Resource;
-import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.read.ReaderPool;
@@ -77,14 +77,16 @@ public final class CatalogueApi {
 
   // Lists.
 
-  Future<Buffer> list(CallContext context, Arguments arguments, Function<Lists, JsonObject> list) {
-    return lists(context, arguments).compose(lists -> offLoop(() -> encode(list.apply(lists))));
+  Future<Buffer> list(
+      CallContext context, Arguments arguments, Function<ListBuilder, JsonObject> list) {
+    return lists(context, arguments)
+        .compose(lists -> onReaderThread(() -> encode(list.apply(lists))));
   }
 
   Future<Buffer> changes(CallContext context, Arguments arguments) {
     // Authenticate first, so that only users can cause queries to other members.
     return service
-        .reader(context)
+        .authenticateReader(context)
         .compose(
             user ->
                 arguments.isTrue("departed")
@@ -108,23 +110,27 @@ public final class CatalogueApi {
 
   Future<HttpReply> prometheus(CallContext context, Arguments arguments) {
     return lists(context, arguments)
-        .compose(lists -> offLoop(() -> lists.prometheusTargets(shared.budget())))
+        .compose(lists -> onReaderThread(() -> lists.prometheusTargets(shared.budget())))
         .map(body -> HttpReply.of(200, HttpReply.JSON, body));
   }
 
-  private Future<Lists> lists(CallContext context, Arguments arguments) {
+  private Future<ListBuilder> lists(CallContext context, Arguments arguments) {
     // Get the catalog view first, so that the reader's state is at least as new and includes the
     // view's leases.
     return catalogue
         .current(loop)
-        .compose(view -> service.reader(context).map(reader -> new Lists(reader, view, arguments)));
+        .compose(
+            view ->
+                service
+                    .authenticateReader(context)
+                    .map(reader -> new ListBuilder(reader, view, arguments)));
   }
 
   private Buffer encode(JsonObject list) {
     return CatalogueJson.withCluster(list, service.clusterId()).toBuffer();
   }
 
-  private <T> Future<T> offLoop(Supplier<T> work) {
+  private <T> Future<T> onReaderThread(Supplier<T> work) {
     return shared.readers().submit(loop, work, EtcdError.TOO_MANY_REQUESTS);
   }
 
@@ -143,16 +149,16 @@ public final class CatalogueApi {
   }
 
   private Future<Buffer> instances(
-      CallContext context, Lists lists, @Nullable LongSet held, boolean ttl) {
-    return offLoop(() -> lists.instances(held))
+      CallContext context, ListBuilder lists, @Nullable LongSet held, boolean ttl) {
+    return onReaderThread(() -> lists.instances(held))
         .compose(
             page ->
                 remainingNs(context, page, held != null, ttl)
-                    .compose(times -> offLoop(() -> encode(lists.toJson(page, times)))));
+                    .compose(times -> onReaderThread(() -> encode(lists.toJson(page, times)))));
   }
 
   private Future<Map<Long, Long>> remainingNs(
-      CallContext context, Page<Lists.Found> page, boolean held, boolean ttl) {
+      CallContext context, Page<ListBuilder.InstanceEntry> page, boolean held, boolean ttl) {
     Set<Long> leases =
         page.items().stream()
             .map(found -> found.instance().leaseId())
@@ -169,7 +175,9 @@ public final class CatalogueApi {
             .filter(source -> !Source.DEFAULTS.contains(source))
             .map(source -> source.layout().text() + "=" + source.prefix())
             .toList();
-    return service.reader(context).map(user -> JsonObject.of("prefixes", added).toBuffer());
+    return service
+        .authenticateReader(context)
+        .map(user -> JsonObject.of("prefixes", added).toBuffer());
   }
 
   // Streams.
@@ -177,7 +185,7 @@ public final class CatalogueApi {
   /** Opens a change stream. Completes when the stream has started. */
   Future<Void> watch(CallContext context, Arguments arguments, RoutingContext routing) {
     return service
-        .reader(context)
+        .authenticateReader(context)
         .map(
             reader ->
                 new ChangeStream(
@@ -202,7 +210,7 @@ public final class CatalogueApi {
                         }));
   }
 
-  private void admit(Holder holder, ChangeStream stream, RoutingContext routing) {
+  private void admit(ClientIdentity holder, ChangeStream stream, RoutingContext routing) {
     if (stopping) {
       throw EtcdError.STOPPED.exception();
     }

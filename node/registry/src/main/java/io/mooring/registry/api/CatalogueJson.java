@@ -7,21 +7,21 @@ import com.google.protobuf.TextFormat;
 import io.mooring.apply.DeleteCause;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
-import io.mooring.catalogue.Control;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceCounts;
 import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.InstanceOverride;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Probe;
-import io.mooring.catalogue.Problem;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.catalogue.Skipped;
+import io.mooring.catalogue.ServiceProblem;
+import io.mooring.catalogue.SkippedKey;
 import io.mooring.catalogue.Status;
 import io.mooring.catalogue.StatusTimes;
-import io.mooring.catalogue.Tally;
-import io.mooring.catalogue.control.CatalogueService.Reader;
+import io.mooring.catalogue.control.CatalogueService.AuthorizedCaller;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.mvcc.KeyRange;
@@ -41,17 +41,17 @@ import org.jspecify.annotations.Nullable;
 /** Builds the API's JSON for one user, omitting overrides that the user may not read. */
 public final class CatalogueJson {
 
-  private final Reader reader;
+  private final AuthorizedCaller reader;
   private final Map<Long, Long> remainingNs;
 
-  CatalogueJson(Reader reader) {
+  CatalogueJson(AuthorizedCaller reader) {
     this(reader, Map.of());
   }
 
   /**
    * Creates a builder that includes the given remaining lease times, which are keyed by lease ID.
    */
-  CatalogueJson(Reader reader, Map<Long, Long> remainingNs) {
+  CatalogueJson(AuthorizedCaller reader, Map<Long, Long> remainingNs) {
     this.reader = reader;
     this.remainingNs = remainingNs;
   }
@@ -63,24 +63,24 @@ public final class CatalogueJson {
   }
 
   /** Adds the cluster ID, which identifies the history that the response's revision belongs to. */
-  static JsonObject withCluster(JsonObject answer, long clusterId) {
-    return answer.put("cluster", Long.toHexString(clusterId));
+  static JsonObject withCluster(JsonObject response, long clusterId) {
+    return response.put("cluster", Long.toHexString(clusterId));
   }
 
-  static JsonObject service(String name, Tally tally) {
+  static JsonObject service(String name, InstanceCounts tally) {
     return new JsonObject()
         .put("name", name)
         .put("instances", tally.total())
-        .put("up", tally.with(Status.UP))
-        .put("starting", tally.with(Status.STARTING))
-        .put("down", tally.with(Status.DOWN))
-        .put("drained", tally.with(Status.DRAINED))
+        .put("up", tally.count(Status.UP))
+        .put("starting", tally.count(Status.STARTING))
+        .put("down", tally.count(Status.DOWN))
+        .put("drained", tally.count(Status.DRAINED))
         .put("frameworks", new JsonArray(tally.layouts().stream().map(Layout::text).toList()));
   }
 
   JsonObject instance(ServiceName service, Instance instance) {
     Endpoint main = instance.endpoint();
-    Control control = instance.control();
+    InstanceOverride control = instance.override();
     return new JsonObject()
         .put("namespace", service.namespace().name())
         .put("service", service.name())
@@ -101,7 +101,7 @@ public final class CatalogueJson {
         .put("ownerObeys", instance.ownerObeys())
         .put("via", instance.origin().via().isEmpty() ? null : instance.origin().via())
         .put("checks", new JsonArray(instance.checks().stream().map(CatalogueJson::check).toList()))
-        .put("control", control != null && mayRead(control) ? control(control, false) : null);
+        .put("control", control != null && mayRead(control) ? override(control, false) : null);
   }
 
   private static JsonObject check(HealthCheck check) {
@@ -115,7 +115,7 @@ public final class CatalogueJson {
         .put("reason", check.reason());
   }
 
-  JsonObject problem(Problem problem, StatusTimes times) {
+  JsonObject problem(ServiceProblem problem, StatusTimes times) {
     Change departure = problem.departure();
     OptionalLong since =
         departure != null
@@ -129,14 +129,14 @@ public final class CatalogueJson {
             "time", departure == null ? null : Instant.ofEpochMilli(departure.unixMs()).toString());
   }
 
-  private String reason(Problem problem) {
+  private String reason(ServiceProblem problem) {
     Instance instance = problem.example();
     Change departure = problem.departure();
     if (departure != null) {
       DeleteCause cause = Objects.requireNonNullElse(departure.cause(), DeleteCause.UNKNOWN);
       return "the last instance, " + instance.id() + ", left: " + describe(cause, instance);
     }
-    Control control = instance.control();
+    InstanceOverride control = instance.override();
     String cause =
         control != null && control.drain()
             ? (mayRead(control) ? control.reason() : "")
@@ -167,7 +167,7 @@ public final class CatalogueJson {
     };
   }
 
-  private boolean mayRead(Control control) {
+  private boolean mayRead(InstanceOverride control) {
     byte[] key = control.key().getBytes(UTF_8);
     return reader.mayRead(new KeyRange(key, null, true));
   }
@@ -209,7 +209,7 @@ public final class CatalogueJson {
         : json;
   }
 
-  static JsonObject control(Control control, boolean orphaned) {
+  static JsonObject override(InstanceOverride control, boolean orphaned) {
     return new JsonObject()
         .put("namespace", control.service().namespace().name())
         .put("service", control.service().name())
@@ -228,27 +228,28 @@ public final class CatalogueJson {
    * Returns the response to a request that modified an instance's override, which may no longer
    * exist.
    */
-  public static JsonObject controlAnswer(CatalogueView view, InstanceName name, boolean orphaned) {
-    Control control = view.controls().get(name.controlKey().getBytes(UTF_8));
+  public static JsonObject overrideResponse(
+      CatalogueView view, InstanceName name, boolean orphaned) {
+    InstanceOverride control = view.overrides().get(name.overrideKey().getBytes(UTF_8));
     return header(view, name.service().namespace())
-        .put("control", control == null ? null : control(control, orphaned));
+        .put("control", control == null ? null : override(control, orphaned));
   }
 
   /**
-   * Adds to a {@link #controlAnswer} whether the override will affect the instances' callers, with
-   * a warning if it may not.
+   * Adds to a {@link #overrideResponse} whether the override will affect the instances' callers,
+   * with a warning if it may not.
    */
-  public static JsonObject withEffect(JsonObject answer, List<Instance> instances) {
+  public static JsonObject withEffect(JsonObject response, List<Instance> instances) {
     List<String> foreign =
         instances.stream()
             .filter(instance -> !instance.ownerObeys())
             .map(instance -> instance.layout().text())
             .distinct()
             .toList();
-    answer.put("ownerObeys", foreign.isEmpty());
+    response.put("ownerObeys", foreign.isEmpty());
     return foreign.isEmpty()
-        ? answer
-        : answer.put(
+        ? response
+        : response.put(
             "warning",
             "The instance's key is unchanged, so clients that read keys directly and ignore"
                 + " overrides, such as "
@@ -257,14 +258,14 @@ public final class CatalogueJson {
   }
 
   /** Returns whether the user can see no instance that the override applies to. */
-  boolean isOrphaned(CatalogueView view, Control control) {
+  boolean isOrphaned(CatalogueView view, InstanceOverride control) {
     Service service = view.service(control.service());
     return service == null
         || service.withId(control.id()).stream()
             .noneMatch(instance -> reader.mayRead(new KeyRange(instance.key(), null, true)));
   }
 
-  static JsonObject skipped(byte[] key, Skipped entry) {
+  static JsonObject skipped(byte[] key, SkippedKey entry) {
     ByteString bytes = ByteString.copyFrom(key);
     return new JsonObject()
         .put("key", bytes.isValidUtf8() ? bytes.toStringUtf8() : TextFormat.escapeBytes(bytes))

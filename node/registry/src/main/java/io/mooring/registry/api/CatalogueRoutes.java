@@ -14,7 +14,7 @@ import io.mooring.registry.web.HttpPipeline;
 import io.mooring.registry.web.HttpReply;
 import io.mooring.registry.web.HttpTraffic;
 import io.mooring.registry.web.JsonApi;
-import io.mooring.registry.web.Login;
+import io.mooring.registry.web.PresentedCredentials;
 import io.mooring.registry.web.RouteTable;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
@@ -45,10 +45,12 @@ public final class CatalogueRoutes extends JsonApi {
   private static final WireError NOT_JSON =
       HttpErrors.of(Code.INVALID_ARGUMENT, "POST requires Content-Type: application/json");
 
-  private static final Set<String> NO_STRINGS = Set.of("endpoints", "weight", "metadata", "checks");
+  private static final Set<String> NON_STRING_FIELDS =
+      Set.of("endpoints", "weight", "metadata", "checks");
 
   /** The route handlers of one event loop. */
-  public record Handlers(CatalogueApi lists, Controls controls, Registrations registrations) {}
+  public record Handlers(
+      CatalogueApi lists, OverrideHandlers controls, RegistrationHandlers registrations) {}
 
   /** Every route, with the names of its arguments. */
   enum Route {
@@ -112,7 +114,7 @@ public final class CatalogueRoutes extends JsonApi {
   private void add(Route route) {
     RouteTable.Route added =
         routes().add(route.method, route.path, exchange -> serve(route, exchange));
-    added.needs(Access.Need.USER);
+    added.needs(Access.Privilege.USER);
     if (route == Route.RENEW) {
       added.countsAs(HttpTraffic.Type.RENEWAL);
     }
@@ -131,7 +133,7 @@ public final class CatalogueRoutes extends JsonApi {
     if (!type.equalsIgnoreCase(HttpReply.JSON)) {
       throw NOT_JSON.exception();
     }
-    return Arguments.ofJson(bodyOf(exchange), route.arguments, NO_STRINGS);
+    return Arguments.ofJson(bodyOf(exchange), route.arguments, NON_STRING_FIELDS);
   }
 
   private Handlers handlers() {
@@ -156,14 +158,14 @@ public final class CatalogueRoutes extends JsonApi {
     CatalogueApi api = handlers.lists;
     CallContext context = exchange.context();
     return switch (route) {
-      case SERVICES -> ok(api.list(context, arguments, Lists::services));
+      case SERVICES -> ok(api.list(context, arguments, ListBuilder::services));
       case INSTANCES -> ok(api.instances(context, arguments));
       case CHANGES -> ok(api.changes(context, arguments));
       case WATCH ->
           api.watch(context, arguments, exchange.routing())
               .map(open -> countStream(exchange, arguments));
-      case CONTROLS -> ok(api.list(context, arguments, Lists::controls));
-      case SKIPPED -> ok(api.list(context, arguments, Lists::skipped));
+      case CONTROLS -> ok(api.list(context, arguments, ListBuilder::controls));
+      case SKIPPED -> ok(api.list(context, arguments, ListBuilder::skipped));
       case PREFIXES -> ok(api.prefixes(context));
       case NAMESPACES -> ok(api.namespaces(context, arguments));
       case PROBLEMS -> ok(api.problems(context, arguments));
@@ -174,7 +176,7 @@ public final class CatalogueRoutes extends JsonApi {
       case DRAIN -> ok(handlers.controls.drain(context, arguments));
       case UNDRAIN -> ok(handlers.controls.undrain(context, arguments));
       case WEIGHT -> ok(handlers.controls.weight(context, arguments));
-      case DELETE_CONTROL -> ok(handlers.controls.deleteControl(context, arguments));
+      case DELETE_CONTROL -> ok(handlers.controls.deleteOverride(context, arguments));
     };
   }
 
@@ -182,15 +184,15 @@ public final class CatalogueRoutes extends JsonApi {
     Namespace namespace = arguments.namespace();
     String name = arguments.optional("service");
     if (name != null) {
-      exchange.watches(
+      exchange.setWatchedServices(
           new HttpTraffic.Interest(new ServiceName(namespace, name)::equals, /* byName= */ true));
     } else if (exchange.header(BrowserGuard.CONSOLE_HEADER).isEmpty()) {
       // The console watches all services but calls none, so it is not listed as their watcher.
-      exchange.watches(
+      exchange.setWatchedServices(
           new HttpTraffic.Interest(
               service -> service.namespace().equals(namespace), /* byName= */ false));
     }
-    return exchange.streams();
+    return exchange.startStreaming();
   }
 
   private Future<HttpReply> ok(Future<Buffer> json) {
@@ -202,21 +204,21 @@ public final class CatalogueRoutes extends JsonApi {
    * proxy.
    */
   @Override
-  public Login login(HttpServerRequest request) {
-    Login token = super.login(request);
+  public PresentedCredentials login(HttpServerRequest request) {
+    PresentedCredentials token = super.login(request);
     return token.isNone() && request.getHeader(BrowserGuard.CONSOLE_HEADER) == null
-        ? Login.basic(request.getHeader(HttpHeaders.AUTHORIZATION))
+        ? PresentedCredentials.basic(request.getHeader(HttpHeaders.AUTHORIZATION))
         : token;
   }
 
   @Override
   public HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods) {
     if (!enabled) {
-      return refusal(DISABLED);
+      return errorReply(DISABLED);
     }
     if (allowedMethods.isEmpty()) {
       List<String> paths = Stream.of(Route.values()).map(it -> it.path).distinct().toList();
-      return refusal(
+      return errorReply(
           HttpErrors.of(
               Code.NOT_FOUND, "unknown path; the available paths are " + String.join(", ", paths)));
     }

@@ -5,12 +5,12 @@ import io.mooring.base.Check;
 import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
+import io.mooring.catalogue.InstanceFilter;
 import io.mooring.catalogue.Namespace;
-import io.mooring.catalogue.Selection;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.Subscriptions;
 import io.mooring.catalogue.control.CatalogueService;
-import io.mooring.catalogue.control.CatalogueService.Reader;
+import io.mooring.catalogue.control.CatalogueService.AuthorizedCaller;
 import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.StatusMapper;
@@ -38,23 +38,23 @@ final class ChangeStream {
   private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(10);
 
   // The limits of one batch. Other calls on the event loop run between batches.
-  private static final int TURN_CHANGES = 1_000;
-  private static final int TURN_BYTES = 32 << 10;
+  private static final int BATCH_CHANGES = 1_000;
+  private static final int BATCH_BYTES = 32 << 10;
 
   private final Loop loop;
   private final CallContext context;
-  private final CoalescingTask nextTurn;
+  private final CoalescingTask nextBatch;
   private final CatalogueService access;
   private final HttpServerResponse response;
   private final Arguments arguments;
   private final @Nullable String service;
   private final Namespace namespace;
-  private final long wantedAfter;
-  private final long wantedCluster;
+  private final long requestedRevision;
+  private final long requestedCluster;
 
   private final Subscriptions subscriptions;
   private Subscriptions.@Nullable Subscription subscription;
-  private Reader reader;
+  private AuthorizedCaller reader;
 
   /**
    * The client's starting revision if that is ahead of the catalog's last change, and otherwise 0.
@@ -63,7 +63,7 @@ final class ChangeStream {
   private long knownUpTo;
 
   private boolean progressDue;
-  private boolean checkingLogin;
+  private boolean checkingCredentials;
   private boolean closed;
   private Loop.@Nullable Timer progress;
 
@@ -72,12 +72,12 @@ final class ChangeStream {
       CallContext context,
       Subscriptions subscriptions,
       CatalogueService access,
-      Reader reader,
+      AuthorizedCaller reader,
       Arguments arguments,
       HttpServerResponse response) {
     this.loop = context.loop();
     this.context = context;
-    this.nextTurn = CoalescingTask.soon(loop, this::turn);
+    this.nextBatch = CoalescingTask.soon(loop, this::sendBatch);
     this.subscriptions = subscriptions;
     this.access = access;
     this.reader = reader;
@@ -85,9 +85,9 @@ final class ChangeStream {
     this.response = response;
     this.service = arguments.optional("service");
     this.namespace = arguments.namespace();
-    this.wantedAfter = arguments.number("revision", 0, Long.MAX_VALUE, -1);
-    this.wantedCluster = arguments.hexadecimal("cluster", access.clusterId());
-    var unused = Lists.selection(reader, arguments);
+    this.requestedRevision = arguments.number("revision", 0, Long.MAX_VALUE, -1);
+    this.requestedCluster = arguments.hexadecimal("cluster", access.clusterId());
+    var unused = ListBuilder.selection(reader, arguments);
   }
 
   /** Returns the subjects that streams can subscribe to: the change's service and its namespace. */
@@ -102,8 +102,8 @@ final class ChangeStream {
    * latest revisions.
    */
   Future<Boolean> continuesHistory() {
-    return wantedCluster == access.clusterId()
-        ? access.hasReached(context, wantedAfter)
+    return requestedCluster == access.clusterId()
+        ? access.hasReached(context, requestedRevision)
         : Future.succeededFuture(false);
   }
 
@@ -116,45 +116,45 @@ final class ChangeStream {
         .putHeader(HttpHeaders.CONTENT_TYPE, "application/x-ndjson")
         .putHeader("X-Accel-Buffering", "no") // stops nginx from buffering the stream
         .drainHandler(drained -> schedule());
-    long after = wantedAfter < 0 ? view.revision() : wantedAfter;
+    long after = requestedRevision < 0 ? view.revision() : requestedRevision;
     Buffer lines = Buffer.buffer();
-    JsonObject first = mark("progress", view).put("revision", after);
-    append(lines, CatalogueJson.withCluster(first, wantedCluster));
+    JsonObject first = statusEvent("progress", view).put("revision", after);
+    append(lines, CatalogueJson.withCluster(first, requestedCluster));
     if (continuesHistory && cursor.seekAfter(view, after)) {
       knownUpTo = after > view.revision() ? after : 0;
     } else {
-      append(lines, mark("reset", view));
+      append(lines, statusEvent("reset", view));
       cursor.skipTo(view);
     }
     write(lines);
-    planProgress();
+    scheduleProgress();
     schedule();
   }
 
-  private void planProgress() {
+  private void scheduleProgress() {
     progress =
         loop.timer(
             PROGRESS_NS,
             () -> {
               progressDue = true;
-              planProgress();
+              scheduleProgress();
               schedule();
             });
   }
 
   /** Schedules an event loop task that sends the pending changes. */
   private void schedule() {
-    nextTurn.schedule();
+    nextBatch.schedule();
   }
 
-  private void turn() {
-    if (checkingLogin || !isWritable()) {
+  private void sendBatch() {
+    if (checkingCredentials || !isWritable()) {
       return;
     }
-    checkingLogin = true;
+    checkingCredentials = true;
     access
         .refresh(context, reader)
-        .andThen(checked -> checkingLogin = false)
+        .andThen(checked -> checkingCredentials = false)
         .onComplete(this::deliver, cause -> end(StatusMapper.errorOf(cause, "a change stream")));
   }
 
@@ -162,19 +162,21 @@ final class ChangeStream {
     return !closed && !response.closed() && !response.ended() && !response.writeQueueFull();
   }
 
-  private void deliver(Reader current) {
+  private void deliver(AuthorizedCaller current) {
     reader = current;
     if (!isWritable()) {
       return;
     }
     Buffer lines = Buffer.buffer();
     CatalogueCursor cursor = Check.present(subscription, "a started stream").cursor();
-    CatalogueView view = cursor.deliver(new Turn(lines));
-    if (!cursor.isAt(view)) {
+    CatalogueView view = cursor.deliver(new BatchEncoder(lines));
+    if (!cursor.isCaughtUp(view)) {
       schedule();
     } else if (progressDue) {
       progressDue = false;
-      append(lines, mark("progress", view).put("revision", Math.max(knownUpTo, view.revision())));
+      append(
+          lines,
+          statusEvent("progress", view).put("revision", Math.max(knownUpTo, view.revision())));
     }
     if (lines.length() > 0) {
       write(lines);
@@ -187,25 +189,25 @@ final class ChangeStream {
   }
 
   /** Encodes changes as JSON lines until there are enough for one write. */
-  private final class Turn implements CatalogueCursor.Follower {
+  private final class BatchEncoder implements CatalogueCursor.ChangeConsumer {
     private final Buffer lines;
-    private final Selection selection = Lists.selection(reader, arguments);
+    private final InstanceFilter selection = ListBuilder.selection(reader, arguments);
     private final CatalogueJson json = new CatalogueJson(reader);
     private int changeCount;
 
-    Turn(Buffer lines) {
+    BatchEncoder(Buffer lines) {
       this.lines = lines;
     }
 
     @Override
     public void reset(CatalogueView view) {
-      append(lines, mark("reset", view));
+      append(lines, statusEvent("reset", view));
     }
 
     @Override
     public void changed(Change change) {
       changeCount++;
-      Change visible = selection.view(change, namespace, service);
+      Change visible = selection.filterChange(change, namespace, service);
       if (visible != null && visible.revision() > knownUpTo) {
         append(lines, json.change(visible));
       }
@@ -213,7 +215,7 @@ final class ChangeStream {
 
     @Override
     public boolean isFull() {
-      return changeCount >= TURN_CHANGES || lines.length() >= TURN_BYTES;
+      return changeCount >= BATCH_CHANGES || lines.length() >= BATCH_BYTES;
     }
   }
 
@@ -245,7 +247,7 @@ final class ChangeStream {
     }
   }
 
-  private JsonObject mark(String type, CatalogueView view) {
+  private JsonObject statusEvent(String type, CatalogueView view) {
     JsonObject line =
         new JsonObject().put("type", type).mergeIn(CatalogueJson.header(view, namespace));
     return CatalogueJson.withCluster(line, access.clusterId());

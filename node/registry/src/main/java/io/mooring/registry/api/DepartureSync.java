@@ -7,10 +7,10 @@ import io.mooring.catalogue.DepartureCodec;
 import io.mooring.catalogue.DepartureLog;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.Loop;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.registry.leader.MemberSurvey;
-import io.mooring.service.inquiry.Inquiries;
+import io.mooring.service.inquiry.PeerQueries;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonArray;
@@ -53,10 +53,10 @@ public final class DepartureSync {
   }
 
   /** Serves this member's departures to the other members. */
-  public void addTo(Inquiries inquiries) {
-    inquiries.answer(
+  public void addTo(PeerQueries inquiries) {
+    inquiries.register(
         TOPIC,
-        Need.ROOT,
+        Privilege.ROOT,
         (context, query) -> catalogue.current(context.loop()).map(view -> page(query)));
   }
 
@@ -154,7 +154,7 @@ public final class DepartureSync {
       return cluster
           .inquiries()
           .get()
-          .ask(Requester.member(loop).context(), memberId, TOPIC, query)
+          .query(Requester.member(loop).context(), memberId, TOPIC, query)
           .compose(this::add);
     }
 

@@ -1,7 +1,7 @@
 package io.mooring.registry.api;
 
 import io.mooring.catalogue.Change;
-import io.mooring.catalogue.History;
+import io.mooring.catalogue.ChangeHistory;
 import io.mooring.catalogue.InstanceName;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,7 +23,7 @@ final class RecentChanges {
    * @param filter returns a change as the reader sees it, or null to omit it
    */
   static List<Change> merge(
-      History history,
+      ChangeHistory history,
       List<Change> departures,
       Function<Change, @Nullable Change> filter,
       int limit) {

@@ -6,7 +6,7 @@ import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.config.DnsSettings;
@@ -80,7 +80,7 @@ public final class DnsServer implements AutoCloseable {
   private DnsServer(
       DnsSettings settings,
       CatalogueReader catalogue,
-      BooleanSupplier usersEnabled,
+      BooleanSupplier authEnabled,
       LabelFile labels,
       MemoryLedger ledger,
       String threadName) {
@@ -88,7 +88,7 @@ public final class DnsServer implements AutoCloseable {
     this.labels = labels;
     LabelOwners owners = new LabelOwners(labels, settings.labelOwners(), meter);
     BoundedCache subsets = new BoundedCache(ledger.account(MemoryUse.DNS_CACHE));
-    this.index = new ServiceIndex(catalogue, usersEnabled, settings, random, owners, subsets);
+    this.index = new ServiceIndex(catalogue, authEnabled, settings, random, owners, subsets);
     this.zone = new Zone(settings, address.getAddress(), index, random);
     ThreadFactory threads =
         task -> {
@@ -104,18 +104,18 @@ public final class DnsServer implements AutoCloseable {
    * Starts a server and waits until it is listening.
    *
    * @param settings must include a listen address
-   * @param usersEnabled whether authentication is enabled; called for each query
+   * @param authEnabled whether authentication is enabled; called for each query
    * @param labels closed together with the server
-   * @throws StartException if the server cannot listen; nothing is left open
+   * @throws StartupException if the server cannot listen; nothing is left open
    */
   public static DnsServer start(
       DnsSettings settings,
       CatalogueReader catalogue,
-      BooleanSupplier usersEnabled,
+      BooleanSupplier authEnabled,
       LabelFile labels,
       MemoryLedger ledger,
       String threadName) {
-    DnsServer server = new DnsServer(settings, catalogue, usersEnabled, labels, ledger, threadName);
+    DnsServer server = new DnsServer(settings, catalogue, authEnabled, labels, ledger, threadName);
     try {
       server.listen(settings, ledger.account(MemoryUse.DNS_CONNECTIONS));
     } catch (RuntimeException e) {
@@ -135,16 +135,17 @@ public final class DnsServer implements AutoCloseable {
   private void listen(DnsSettings settings, MemoryAccount connectionMemory) {
     Responder responder = new Responder(settings, zone, meter);
     TcpConnections connections = new TcpConnections(connectionMemory, meter);
-    RateLimit limit = new RateLimit(settings.rateLimit(), random.nextLong(), System.nanoTime());
+    ResponseRateLimiter limit =
+        new ResponseRateLimiter(settings.rateLimit(), random.nextLong(), System.nanoTime());
     for (int attempt = 1; ; attempt++) {
-      Channel tcp = bound(tcp(responder, connections).bind(address));
+      Channel tcp = awaitBound(tcp(responder, connections).bind(address));
       int port = ((InetSocketAddress) tcp.localAddress()).getPort();
       ChannelFuture udp =
           udp(responder, limit).channel(NioDatagramChannel.class).bind(address.getAddress(), port);
       if (udp.awaitUninterruptibly().isSuccess()
           || address.getPort() != 0
           || attempt == ANY_PORT_ATTEMPTS) {
-        Channel socket = bound(udp);
+        Channel socket = awaitBound(udp);
         if (address.getAddress().isAnyLocalAddress()) {
           AddressSockets sockets =
               new AddressSockets(socket, () -> udp(responder, limit), AddressSockets::ofHost);
@@ -157,9 +158,9 @@ public final class DnsServer implements AutoCloseable {
     }
   }
 
-  private Channel bound(ChannelFuture binding) {
+  private Channel awaitBound(ChannelFuture binding) {
     if (!binding.awaitUninterruptibly().isSuccess()) {
-      throw new StartException(
+      throw new StartupException(
           "listen-dns: %s: cannot listen: %s"
               .formatted(NetUtil.toSocketAddressString(address), binding.cause().getMessage()));
     }
@@ -175,7 +176,7 @@ public final class DnsServer implements AutoCloseable {
         .option(ChannelOption.SO_REUSEADDR, true)
         .childOption(ChannelOption.TCP_NODELAY, true)
         .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
-        .childOption(ChannelOption.RECVBUF_ALLOCATOR, readsPerTurn(1))
+        .childOption(ChannelOption.RECVBUF_ALLOCATOR, readLimitAllocator(1))
         .childHandler(
             new ChannelInitializer<>() {
               @Override
@@ -185,7 +186,7 @@ public final class DnsServer implements AutoCloseable {
             });
   }
 
-  private Bootstrap udp(Responder responder, RateLimit limit) {
+  private Bootstrap udp(Responder responder, ResponseRateLimiter limit) {
     return new Bootstrap()
         .group(loop)
         .option(ChannelOption.SO_RCVBUF, UDP_BUFFER_BYTES)
@@ -193,11 +194,11 @@ public final class DnsServer implements AutoCloseable {
         .option(
             ChannelOption.WRITE_BUFFER_WATER_MARK,
             new WriteBufferWaterMark(UDP_BUFFER_BYTES / 2, UDP_BUFFER_BYTES))
-        .option(ChannelOption.RECVBUF_ALLOCATOR, readsPerTurn(UDP_BATCH))
+        .option(ChannelOption.RECVBUF_ALLOCATOR, readLimitAllocator(UDP_BATCH))
         .handler(new UdpHandler(responder, limit, random, meter));
   }
 
-  private static RecvByteBufAllocator readsPerTurn(int reads) {
+  private static RecvByteBufAllocator readLimitAllocator(int reads) {
     return new FixedRecvByteBufAllocator(Limits.DNS_QUERY_BYTES).maxMessagesPerRead(reads);
   }
 

@@ -3,7 +3,7 @@ package io.mooring.registry.dns;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.mooring.api.util.Threads;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -60,7 +60,7 @@ public final class LabelFile implements AutoCloseable {
   /**
    * Loads the claims from the file, if it exists. Blocks.
    *
-   * @throws StartException if the file cannot be read
+   * @throws StartupException if the file cannot be read
    */
   public LabelFile(Path file, Writer writer, String threadName) {
     this.file = file;
@@ -81,7 +81,7 @@ public final class LabelFile implements AutoCloseable {
     } catch (NoSuchFileException firstStart) {
       return;
     } catch (IOException e) {
-      throw new StartException("listen-dns: cannot read " + file + ": " + e);
+      throw new StartupException("listen-dns: cannot read " + file + ": " + e);
     }
     for (String line : lines) {
       Matcher parts = LINE.matcher(line);

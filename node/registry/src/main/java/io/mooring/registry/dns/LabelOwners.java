@@ -1,7 +1,7 @@
 package io.mooring.registry.dns;
 
 import io.mooring.base.Limits;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.registry.dns.LabelFile.Claim;
@@ -55,7 +55,7 @@ final class LabelOwners {
    *
    * @param owners services that own their regular labels regardless of the saved claims; outside
    *     the default namespace, given as {@code /namespaces/NAMESPACE/NAME}
-   * @throws StartException if two of the owners map to the same label
+   * @throws StartupException if two of the owners map to the same label
    */
   LabelOwners(LabelFile claims, List<String> owners, DnsMeter meter) {
     this.claims = claims;
@@ -63,13 +63,14 @@ final class LabelOwners {
     Set<String> labels = new HashSet<>();
     for (String text : owners) {
       ServiceName name = configured(text);
-      String label = Labels.allOf(name).get(0);
+      String label = DnsLabels.allOf(name).get(0);
       if (configured.add(idOf(name)) && !labels.add(label)) {
-        throw new StartException("dns-label-owners: two services map to the same label " + label);
+        throw new StartupException("dns-label-owners: two services map to the same label " + label);
       }
       Claim claim = new Claim(idOf(name), true);
       claims.put(label, claim);
-      claims.put(Labels.in(name.namespace(), Labels.withUnderscores(name.name())), claim);
+      claims.put(
+          DnsLabels.qualify(name.namespace(), DnsLabels.withUnderscores(name.name())), claim);
     }
     absent.addAll(claims.owners());
   }
@@ -89,14 +90,15 @@ final class LabelOwners {
   }
 
   /** Records that a service has gained its first instance, and claims its labels. */
-  void arrive(ServiceName name) {
+  void onServiceAdded(ServiceName name) {
     UUID id = idOf(name);
     present.put(id, name);
     absent.remove(id);
-    String checksummed = Labels.in(name.namespace(), Labels.withChecksum(name.name()));
-    for (String label : Labels.allOf(name)) {
+    String checksummed = DnsLabels.qualify(name.namespace(), DnsLabels.withChecksum(name.name()));
+    for (String label : DnsLabels.allOf(name)) {
       boolean firm =
-          label.equals(Labels.in(name.namespace(), name.name())) || label.equals(checksummed);
+          label.equals(DnsLabels.qualify(name.namespace(), name.name()))
+              || label.equals(checksummed);
       Claim earlier = claims.get(label);
       if (earlier == null || (firm && !earlier.firm())) {
         claims.put(label, new Claim(id, firm));
@@ -114,11 +116,11 @@ final class LabelOwners {
   }
 
   /** Records that a service has lost its last instance. */
-  void leave(ServiceName name) {
+  void onServiceRemoved(ServiceName name) {
     UUID id = idOf(name);
     present.remove(id);
     absent.add(id);
-    Labels.allOf(name).forEach(label -> count(label, -1));
+    DnsLabels.allOf(name).forEach(label -> count(label, -1));
   }
 
   private void count(String label, int change) {

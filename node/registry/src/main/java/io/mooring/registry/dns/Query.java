@@ -23,7 +23,7 @@ final class Query {
   /**
    * Whether the query has exactly one question and at most one OPT record, which is well-formed.
    */
-  boolean regular;
+  boolean wellFormed;
 
   /** The first question's name in wire format, exactly as sent. Empty if there is no question. */
   byte[] name = new byte[0];
@@ -74,7 +74,7 @@ final class Query {
     if ((flags & Wire.RESPONSE) != 0 || (questions > 0 && !readQuestion(in))) {
       return false;
     }
-    regular = questions == 1;
+    wellFormed = questions == 1;
     for (int i = 1; i < questions; i++) {
       if (!skipName(in) || !skip(in, 4)) {
         return false;
@@ -139,7 +139,7 @@ final class Query {
     }
     ByteBuf data = in.readSlice(length);
     if (recordType == Wire.OPT) {
-      regular &= additional && root && !hasEdns() && skipOptions(data);
+      wellFormed &= additional && root && !hasEdns() && skipOptions(data);
       udpBytes = Math.max(Wire.MIN_UDP_BYTES, size);
       ednsVersion = (ttl >>> 16) & 0xFF;
       ednsFlags = ttl & 0xFFFF;

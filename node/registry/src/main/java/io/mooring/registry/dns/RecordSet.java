@@ -61,11 +61,14 @@ final class RecordSet {
    * order. Most clients use the first address, so that one is chosen by weight, and the rest
    * uniformly.
    */
-  int draw(int place, RandomGenerator random) {
-    int from = place == 0 ? placeOf(byWeight(random)) : place + below(order.length - place, random);
+  int draw(int position, RandomGenerator random) {
+    int from =
+        position == 0
+            ? positionOf(pickByWeight(random))
+            : position + nextIntBelow(order.length - position, random);
     int record = order[from];
-    order[from] = order[place];
-    order[place] = record;
+    order[from] = order[position];
+    order[position] = record;
     return record;
   }
 
@@ -73,11 +76,11 @@ final class RecordSet {
    * Like {@code nextInt(bound)}, but multiplies instead of dividing. The resulting bias is
    * negligible here.
    */
-  private static int below(int bound, RandomGenerator random) {
+  private static int nextIntBelow(int bound, RandomGenerator random) {
     return (int) ((Integer.toUnsignedLong(random.nextInt()) * bound) >>> 32);
   }
 
-  private int byWeight(RandomGenerator random) {
+  private int pickByWeight(RandomGenerator random) {
     long total = weightSums[weightSums.length - 1];
     if (total == 0) {
       return random.nextInt(weightSums.length);
@@ -90,12 +93,12 @@ final class RecordSet {
     return record;
   }
 
-  private int placeOf(int record) {
-    int place = 0;
-    while (order[place] != record) {
-      place++;
+  private int positionOf(int record) {
+    int position = 0;
+    while (order[position] != record) {
+      position++;
     }
-    return place;
+    return position;
   }
 
   /** Writes one record, and returns whether it fit. */
@@ -105,17 +108,17 @@ final class RecordSet {
   }
 
   /** Writes as many of these addresses as fit to the answer section, in a new random order. */
-  void answer(ResponseWriter out, RandomGenerator random) {
+  void writeAnswers(ResponseWriter out, RandomGenerator random) {
     if (size() == 0) {
       return;
     }
     int length = offsets[1];
-    int whole = out.wholeAnswer(size());
+    int whole = out.completeAnswerCount(size());
     int count = Math.min(whole, out.capacityFor(length));
-    for (int place = 0; place < count; place++) {
-      draw(place, random);
+    for (int position = 0; position < count; position++) {
+      draw(position, random);
     }
-    out.answer(type, data, length, order, count);
+    out.addAddresses(type, data, length, order, count);
     if (count < whole) {
       out.truncate();
     }

@@ -23,7 +23,7 @@ final class Responder {
   private final ResponseWriter out;
   private final int maxUdpBytes;
   private final DnsMeter meter;
-  private boolean defectLogged;
+  private boolean failureLogged;
 
   Responder(DnsSettings settings, Zone zone, DnsMeter meter) {
     this.zone = zone;
@@ -53,8 +53,8 @@ final class Responder {
     try {
       rcode = answer(query);
     } catch (RuntimeException defect) {
-      if (!defectLogged) {
-        defectLogged = true; // log only once, or a client could flood the server log
+      if (!failureLogged) {
+        failureLogged = true; // log only once, or a client could flood the server log
         LOG.error(
             "failed to answer a DNS query; later failures will be counted but not logged", defect);
       }
@@ -75,7 +75,7 @@ final class Responder {
     if ((query.flags & Wire.OPCODE) != 0) {
       return Rcode.NOTIMP;
     }
-    if (!query.regular || query.type == Wire.OPT) {
+    if (!query.wellFormed || query.type == Wire.OPT) {
       return Rcode.FORMERR;
     }
     boolean internet = query.recordClass == Wire.CLASS_IN || query.recordClass == Wire.ANY;

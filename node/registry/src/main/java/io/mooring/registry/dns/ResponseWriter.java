@@ -70,7 +70,7 @@ final class ResponseWriter {
   }
 
   /** Returns how many of a name's records a response needs in order not to count as truncated. */
-  int wholeAnswer(int records) {
+  int completeAnswerCount(int records) {
     return Math.min(records, maxAnswers);
   }
 
@@ -114,7 +114,7 @@ final class ResponseWriter {
    * @param addresses concatenated addresses of {@code length} bytes each
    * @param order its first {@code count} elements are the indexes of the addresses to write
    */
-  void answer(int type, byte[] addresses, int length, int[] order, int count) {
+  void addAddresses(int type, byte[] addresses, int length, int[] order, int count) {
     long nameTypeClass =
         (long) (Wire.POINTER | Wire.HEADER_BYTES) << 48 | (long) type << 32 | Wire.CLASS_IN << 16;
     long head = nameTypeClass | ttlSeconds >>> 16;

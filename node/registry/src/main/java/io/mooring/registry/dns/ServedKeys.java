@@ -45,17 +45,17 @@ final class ServedKeys {
     return prefix.length() > other.length() && prefix.startsWith(other);
   }
 
-  boolean areNamed() {
+  boolean hasPrefixes() {
     return !ranges.isEmpty();
   }
 
-  boolean include(@Nullable Instance instance) {
+  boolean includes(@Nullable Instance instance) {
     return instance != null
         && (ranges.isEmpty() || ranges.stream().anyMatch(range -> range.contains(instance.key())));
   }
 
   /** Returns whether the service has an exposed instance, in any status. */
-  boolean includeSomeOf(Service service) {
+  boolean includesAnyInstanceOf(Service service) {
     for (KeyRange range : ranges) {
       if (service.instances().count(range.from(), range.to()) > 0) {
         return true;

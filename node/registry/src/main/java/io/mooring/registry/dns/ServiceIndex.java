@@ -33,7 +33,7 @@ final class ServiceIndex {
   private static final Logger LOG = LoggerFactory.getLogger(ServiceIndex.class);
 
   private final CatalogueReader catalogue;
-  private final BooleanSupplier usersEnabled;
+  private final BooleanSupplier authEnabled;
   private final ServedKeys served;
   private final List<String> domain;
   private final RandomGenerator random;
@@ -46,11 +46,11 @@ final class ServiceIndex {
   private final Map<ServiceName, ServiceRecords> recordsByName = new HashMap<>();
 
   private final CatalogueCursor cursor;
-  private boolean hiddenByUsers;
+  private boolean hiddenByAuth;
 
   ServiceIndex(
       CatalogueReader catalogue,
-      BooleanSupplier usersEnabled,
+      BooleanSupplier authEnabled,
       DnsSettings settings,
       RandomGenerator random,
       LabelOwners owners,
@@ -58,7 +58,7 @@ final class ServiceIndex {
     this.subsets = subsets;
     this.catalogue = catalogue;
     this.cursor = new CatalogueCursor(catalogue);
-    this.usersEnabled = usersEnabled;
+    this.authEnabled = authEnabled;
     this.served = new ServedKeys(settings.prefixes());
     this.domain = settings.domain();
     this.random = random;
@@ -72,11 +72,11 @@ final class ServiceIndex {
   /** Returns the service that owns the label, or null if no exposed service does. */
   @Nullable Service find(CatalogueView view, Namespace namespace, String label) {
     // A label in a query may contain a dot, which must not let it reach into another namespace.
-    return label.indexOf('.') < 0 ? find(view, Labels.in(namespace, label)) : null;
+    return label.indexOf('.') < 0 ? find(view, DnsLabels.qualify(namespace, label)) : null;
   }
 
   private @Nullable Service find(CatalogueView view, String label) {
-    if (isHiddenByUsers()) {
+    if (isHiddenByAuth()) {
       return null;
     }
     catchUp(view);
@@ -87,7 +87,7 @@ final class ServiceIndex {
   /** Returns the first of the service's labels that resolves to it. */
   Optional<String> labelOf(ServiceName name) {
     CatalogueView view = view();
-    return Labels.allOf(name).stream()
+    return DnsLabels.allOf(name).stream()
         .filter(
             label -> {
               Service found = find(view, label);
@@ -103,7 +103,7 @@ final class ServiceIndex {
    * @param scheme null for the main endpoints
    * @return null if no endpoint has the scheme
    */
-  @Nullable Records records(Service service, @Nullable String scheme) {
+  @Nullable EndpointRecords records(Service service, @Nullable String scheme) {
     ServiceRecords records = recordsOf(service);
     return scheme == null ? records.main(service) : records.withScheme(service, scheme);
   }
@@ -117,12 +117,12 @@ final class ServiceIndex {
     return records;
   }
 
-  private boolean isHiddenByUsers() {
-    boolean hidden = !served.areNamed() && usersEnabled.getAsBoolean();
-    if (hidden && !hiddenByUsers) {
+  private boolean isHiddenByAuth() {
+    boolean hidden = !served.hasPrefixes() && authEnabled.getAsBoolean();
+    if (hidden && !hiddenByAuth) {
       LOG.warn("DNS serves no services: authentication is enabled and --dns-prefixes is empty");
     }
-    hiddenByUsers = hidden;
+    hiddenByAuth = hidden;
     return hidden;
   }
 
@@ -140,13 +140,13 @@ final class ServiceIndex {
    * because responses would otherwise reveal their existence.
    */
   private void catchUp(CatalogueView view) {
-    if (cursor.isAt(view)) {
+    if (cursor.isCaughtUp(view)) {
       return;
     }
     Set<ServiceName> changed = new LinkedHashSet<>();
     cursor.deliver(
         view,
-        new CatalogueCursor.Follower() {
+        new CatalogueCursor.ChangeConsumer() {
           @Override
           public void reset(CatalogueView whole) {
             changed.addAll(names);
@@ -155,18 +155,18 @@ final class ServiceIndex {
 
           @Override
           public void changed(Change change) {
-            if (served.include(change.before()) || served.include(change.after())) {
+            if (served.includes(change.before()) || served.includes(change.after())) {
               changed.add(change.service());
             }
           }
         });
-    changed.stream().filter(names::add).forEach(owners::arrive);
+    changed.stream().filter(names::add).forEach(owners::onServiceAdded);
     for (ServiceName name : changed) {
       Service service = view.service(name);
-      if (service == null || !served.includeSomeOf(service)) {
+      if (service == null || !served.includesAnyInstanceOf(service)) {
         names.remove(name);
         recordsByName.remove(name);
-        owners.leave(name);
+        owners.onServiceRemoved(name);
       }
     }
   }
@@ -180,14 +180,14 @@ final class ServiceIndex {
     Map<ServiceName, Long> oldestKeys = new HashMap<>();
     for (var services = view.services().cursor(); services.next(); ) {
       for (var instances = services.value().instances().cursor(); instances.next(); ) {
-        if (served.include(instances.value())) {
+        if (served.includes(instances.value())) {
           oldestKeys.merge(services.value().fullName(), instances.value().modRevision(), Math::min);
         }
       }
     }
     List<ServiceName> all = new ArrayList<>(oldestKeys.keySet());
     all.sort(
-        Comparator.comparing((ServiceName it) -> Labels.isOwnLabel(it.name()))
+        Comparator.comparing((ServiceName it) -> DnsLabels.isAlreadyLabel(it.name()))
             .thenComparing(oldestKeys::get));
     return all;
   }

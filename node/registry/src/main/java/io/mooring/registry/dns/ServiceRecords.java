@@ -5,7 +5,7 @@ import io.mooring.base.Limits;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Service;
-import io.mooring.registry.dns.Records.Destination;
+import io.mooring.registry.dns.EndpointRecords.Destination;
 import io.mooring.registry.json.Fields;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ final class ServiceRecords {
   private record SubsetName(Object owner, Kind kind, String label) {}
 
   /** A cached subset. {@code records} is null if the DNS name does not exist. */
-  private record Subset(@Nullable Records records) {}
+  private record Subset(@Nullable EndpointRecords records) {}
 
   /**
    * Weak, because the records of a service that is not queried can outlive the version that they
@@ -56,7 +56,7 @@ final class ServiceRecords {
   /** Represents this object in cache keys, so that the cache does not retain its main records. */
   private final Object cacheOwner = new Object();
 
-  private @Nullable Records main;
+  private @Nullable EndpointRecords main;
   private boolean sampled;
   private int queries;
 
@@ -88,9 +88,11 @@ final class ServiceRecords {
   }
 
   /** Returns the records for each instance's main endpoint. */
-  Records main(Service current) {
+  EndpointRecords main(Service current) {
     if (main == null) {
-      main = new Records(instances(current).stream().map(ServiceRecords::mainOf).toList(), domain);
+      main =
+          new EndpointRecords(
+              instances(current).stream().map(ServiceRecords::mainOf).toList(), domain);
     }
     return main;
   }
@@ -99,14 +101,14 @@ final class ServiceRecords {
    * Returns the records for the endpoints with the scheme, or null if no instance has such an
    * endpoint.
    */
-  @Nullable Records withScheme(Service current, String scheme) {
+  @Nullable EndpointRecords withScheme(Service current, String scheme) {
     return subset(Kind.SCHEME, scheme, () -> findWithScheme(current, scheme));
   }
 
   /**
    * Returns the records for the instances with the lowercase tag, or null if none of them is up.
    */
-  @Nullable Records withTag(Service current, String tag) {
+  @Nullable EndpointRecords withTag(Service current, String tag) {
     return subset(Kind.TAG, tag, () -> findWithTag(current, tag));
   }
 
@@ -115,18 +117,19 @@ final class ServiceRecords {
     return subset(Kind.TAG_SUFFIX, suffix, () -> findTagEndingIn(current, suffix)) != null;
   }
 
-  private @Nullable Records subset(Kind kind, String label, Supplier<@Nullable Records> find) {
+  private @Nullable EndpointRecords subset(
+      Kind kind, String label, Supplier<@Nullable EndpointRecords> find) {
     SubsetName name = new SubsetName(cacheOwner, kind, label);
     if (subsets.get(name) instanceof Subset cached) {
       return cached.records;
     }
-    Records records = find.get();
+    EndpointRecords records = find.get();
     subsets.put(
         name, new Subset(records), label.length() + (records == null ? 0 : records.sizeBytes()));
     return records;
   }
 
-  private @Nullable Records findWithScheme(Service current, String scheme) {
+  private @Nullable EndpointRecords findWithScheme(Service current, String scheme) {
     List<Destination> found = new ArrayList<>();
     for (Instance instance : instances(current)) {
       for (Endpoint endpoint : instance.endpoints()) {
@@ -136,27 +139,27 @@ final class ServiceRecords {
       }
     }
     boolean exists = !found.isEmpty() || isLarge(current) || schemes(current).contains(scheme);
-    return exists ? new Records(found, domain) : null;
+    return exists ? new EndpointRecords(found, domain) : null;
   }
 
-  private @Nullable Records findWithTag(Service current, String tag) {
+  private @Nullable EndpointRecords findWithTag(Service current, String tag) {
     List<Destination> found = new ArrayList<>();
     for (Instance instance : instances(current)) {
       if (tags(instance).anyMatch(tag::equals)) {
         found.add(mainOf(instance));
       }
     }
-    return found.isEmpty() ? null : new Records(found, domain);
+    return found.isEmpty() ? null : new EndpointRecords(found, domain);
   }
 
   /**
    * Returns empty records if such a tag may exist, otherwise null. A sample cannot rule one out.
    */
-  private @Nullable Records findTagEndingIn(Service current, String suffix) {
+  private @Nullable EndpointRecords findTagEndingIn(Service current, String suffix) {
     boolean found =
         instances(current).stream()
             .anyMatch(instance -> tags(instance).anyMatch(tag -> tag.endsWith(suffix)));
-    return found || sampled ? new Records(List.of(), domain) : null;
+    return found || sampled ? new EndpointRecords(List.of(), domain) : null;
   }
 
   /**
@@ -190,7 +193,7 @@ final class ServiceRecords {
   private Set<String> schemes(Service current) {
     Set<String> schemes = new HashSet<>();
     for (var all = current.instances().cursor(); all.next(); ) {
-      if (served.include(all.value())) {
+      if (served.includes(all.value())) {
         all.value().endpoints().forEach(endpoint -> schemes.add(endpoint.scheme()));
       }
     }

@@ -30,7 +30,7 @@ final class TcpConnections {
 
   /** Records that a connection has opened or sent a query. */
   @SuppressWarnings("FutureReturnValueIgnored")
-  void used(Channel channel) {
+  void markActive(Channel channel) {
     if (!byLastUse.remove(channel)) {
       boolean fits =
           byLastUse.size() < Limits.DNS_CONNECTIONS && memory.requestCapacity(CONNECTION_BYTES);

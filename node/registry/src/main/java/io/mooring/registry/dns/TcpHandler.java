@@ -30,7 +30,7 @@ final class TcpHandler extends ChannelInboundHandlerAdapter {
   private final Responder responder;
   private final TcpConnections connections;
   private final DnsMeter meter;
-  private final ByteBuf unanswered = Unpooled.buffer(0);
+  private final ByteBuf pendingInput = Unpooled.buffer(0);
   private @Nullable Future<?> idleTimeout;
   private boolean inputEnded;
 
@@ -42,15 +42,15 @@ final class TcpHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    used(context.channel());
+    markActive(context.channel());
   }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     ByteBuf bytes = (ByteBuf) message;
-    unanswered.discardReadBytes().writeBytes(bytes);
+    pendingInput.discardReadBytes().writeBytes(bytes);
     bytes.release();
-    answer(context);
+    processQueries(context);
   }
 
   @Override
@@ -59,7 +59,7 @@ final class TcpHandler extends ChannelInboundHandlerAdapter {
     if (context.channel().isWritable()) {
       // Defer until after the flush that triggered this event, so that other clients are not
       // starved.
-      context.executor().execute(() -> answer(context));
+      context.executor().execute(() -> processQueries(context));
     }
   }
 
@@ -67,20 +67,20 @@ final class TcpHandler extends ChannelInboundHandlerAdapter {
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
     if (event instanceof ChannelInputShutdownEvent) {
       inputEnded = true;
-      answer(context);
+      processQueries(context);
     }
   }
 
-  private void answer(ChannelHandlerContext context) {
+  private void processQueries(ChannelHandlerContext context) {
     Channel channel = context.channel();
-    while (channel.isWritable() && unanswered.readableBytes() >= LENGTH_BYTES) {
-      int length = unanswered.getUnsignedShort(unanswered.readerIndex());
+    while (channel.isWritable() && pendingInput.readableBytes() >= LENGTH_BYTES) {
+      int length = pendingInput.getUnsignedShort(pendingInput.readerIndex());
       boolean tooLarge = length > Limits.DNS_QUERY_BYTES;
-      if (!tooLarge && unanswered.readableBytes() < LENGTH_BYTES + length) {
+      if (!tooLarge && pendingInput.readableBytes() < LENGTH_BYTES + length) {
         break;
       }
       Query query =
-          tooLarge ? null : Query.parse(unanswered.skipBytes(LENGTH_BYTES).readSlice(length));
+          tooLarge ? null : Query.parse(pendingInput.skipBytes(LENGTH_BYTES).readSlice(length));
       if (query == null) {
         meter.malformed.increment();
         context.flush().close();
@@ -89,7 +89,7 @@ final class TcpHandler extends ChannelInboundHandlerAdapter {
       ByteBuffer response = responder.overTcp(query);
       ByteBuf frame = context.alloc().ioBuffer(LENGTH_BYTES + response.remaining());
       context.write(frame.writeShort(response.remaining()).writeBytes(response));
-      used(channel);
+      markActive(channel);
     }
     if (inputEnded && channel.isWritable()) {
       context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
@@ -102,13 +102,13 @@ final class TcpHandler extends ChannelInboundHandlerAdapter {
    * Resets the idle timeout. Partial queries do not count, so trickling bytes cannot keep a
    * connection open.
    */
-  private void used(Channel channel) {
+  private void markActive(Channel channel) {
     cancelTimeout();
     idleTimeout =
         channel
             .eventLoop()
             .schedule(() -> channel.close(), Limits.DNS_IDLE_SECONDS, TimeUnit.SECONDS);
-    connections.used(channel);
+    connections.markActive(channel);
   }
 
   private void cancelTimeout() {

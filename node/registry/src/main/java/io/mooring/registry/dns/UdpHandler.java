@@ -10,18 +10,19 @@ import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Responds to UDP queries, subject to the {@link RateLimit} for their source address. */
+/** Responds to UDP queries, subject to the {@link ResponseRateLimiter} for their source address. */
 @SuppressWarnings("FutureReturnValueIgnored") // UDP is best effort
 final class UdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
 
   private static final Logger LOG = LoggerFactory.getLogger(UdpHandler.class);
 
   private final Responder responder;
-  private final RateLimit limit;
+  private final ResponseRateLimiter limit;
   private final RandomGenerator random;
   private final DnsMeter meter;
 
-  UdpHandler(Responder responder, RateLimit limit, RandomGenerator random, DnsMeter meter) {
+  UdpHandler(
+      Responder responder, ResponseRateLimiter limit, RandomGenerator random, DnsMeter meter) {
     this.responder = responder;
     this.limit = limit;
     this.random = random;
@@ -36,7 +37,7 @@ final class UdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
       meter.malformed.increment();
     } else if (!context.channel().isWritable()) {
       meter.overloaded.increment();
-    } else if (limit.admits(client.getAddress(), System.nanoTime())) {
+    } else if (limit.tryAcquire(client.getAddress(), System.nanoTime())) {
       send(context, responder.overUdp(query), client);
     } else {
       meter.rateLimited.increment();

@@ -36,7 +36,7 @@ final class Zone {
 
   private static final String SERVICES = "service";
   private static final String TCP = "_tcp";
-  private static final String SERVER = "ns";
+  private static final String NS_LABEL = "ns";
 
   /** These SOA timers matter only to secondary servers, and there are none. */
   private static final int REFRESH_SECONDS = 3_600;
@@ -48,7 +48,7 @@ final class Zone {
   private final String datacenter;
   private final int ttlSeconds;
   private final ServiceIndex index;
-  private final Records server;
+  private final EndpointRecords server;
   private final RandomGenerator random;
 
   /**
@@ -63,15 +63,16 @@ final class Zone {
     this.ttlSeconds = settings.ttlSeconds();
     this.index = index;
     this.server =
-        new Records(
-            List.of(new Records.Destination(serverAddress.getAddress(), "", 0, 0, 1)), domain);
+        new EndpointRecords(
+            List.of(new EndpointRecords.Destination(serverAddress.getAddress(), "", 0, 0, 1)),
+            domain);
     this.random = random;
   }
 
   /** Returns the service's DNS name, without the trailing dot. */
   Optional<String> nameOf(ServiceName service) {
     Namespace namespace = service.namespace();
-    String between = namespace.isDefault() ? "" : "." + namespace.name() + "." + SERVER;
+    String between = namespace.isDefault() ? "" : "." + namespace.name() + "." + NS_LABEL;
     return index
         .labelOf(service)
         .map(label -> label + "." + SERVICES + between + "." + String.join(".", domain));
@@ -85,7 +86,8 @@ final class Zone {
   /** Writes the records for a query whose name this zone {@link #contains}. */
   Rcode answer(Query query, ResponseWriter out) {
     List<String> name = query.labels.subList(0, query.labels.size() - domain.size());
-    Rcode rcode = name.isEmpty() ? apex(query.type, out) : below(name, query.type, out);
+    Rcode rcode =
+        name.isEmpty() ? resolveApex(query.type, out) : resolveSubdomain(name, query.type, out);
     if (rcode != Rcode.SERVFAIL && !out.hasAnswers() && !out.isTruncated()) {
       // The SOA record tells resolvers how long to cache the negative response (RFC 2308).
       int apex = query.offsetOfLabel(name.size());
@@ -94,19 +96,19 @@ final class Zone {
     return rcode;
   }
 
-  private Rcode apex(int type, ResponseWriter out) {
+  private Rcode resolveApex(int type, ResponseWriter out) {
     int apex = Wire.HEADER_BYTES;
     if (type == Wire.SOA || type == Wire.ANY) {
       out.add(Section.ANSWER, apex, Wire.SOA, soa(apex));
     } else if (type == Wire.NS) {
-      out.add(Section.ANSWER, apex, Wire.NS, child(SERVER, apex));
+      out.add(Section.ANSWER, apex, Wire.NS, encodeChildName(NS_LABEL, apex));
     }
     return Rcode.NOERROR;
   }
 
   private byte[] soa(int apex) {
-    byte[] primary = child(SERVER, apex);
-    byte[] mailbox = child("hostmaster", apex);
+    byte[] primary = encodeChildName(NS_LABEL, apex);
+    byte[] mailbox = encodeChildName("hostmaster", apex);
     return ByteBuffer.allocate(primary.length + mailbox.length + 5 * Integer.BYTES)
         .put(primary)
         .put(mailbox)
@@ -119,7 +121,7 @@ final class Zone {
   }
 
   /** Encodes a name that consists of one label followed by a pointer to its parent. */
-  private static byte[] child(String label, int parentOffset) {
+  private static byte[] encodeChildName(String label, int parentOffset) {
     byte[] alone = Wire.name(List.of(label));
     return ByteBuffer.allocate(alone.length + 1)
         .put(alone, 0, alone.length - 1)
@@ -127,41 +129,41 @@ final class Zone {
         .array();
   }
 
-  private Rcode below(List<String> name, int type, ResponseWriter out) {
+  private Rcode resolveSubdomain(List<String> name, int type, ResponseWriter out) {
     List<String> rest = name.subList(0, name.size() - 1);
     String top = name.get(rest.size());
     if (top.equals(datacenter) && rest.isEmpty()) {
       return Rcode.NOERROR;
     }
     if (top.equals(datacenter) && rest.get(rest.size() - 1).equals(SERVICES)) {
-      return below(rest, type, out);
+      return resolveSubdomain(rest, type, out);
     }
     if (top.equals(SERVICES)) {
-      return rest.isEmpty() ? Rcode.NOERROR : service(Namespace.DEFAULT, rest, type, out);
+      return rest.isEmpty() ? Rcode.NOERROR : resolveService(Namespace.DEFAULT, rest, type, out);
     }
-    if (top.equals(Records.ADDRESSES) && rest.size() <= 1) {
-      return rest.isEmpty() ? Rcode.NOERROR : address(rest.get(0), type, out);
+    if (top.equals(EndpointRecords.ADDRESSES) && rest.size() <= 1) {
+      return rest.isEmpty() ? Rcode.NOERROR : resolveAddress(rest.get(0), type, out);
     }
-    if (top.equals(SERVER) && rest.isEmpty()) {
-      server.answerAddresses(type, out, random);
+    if (top.equals(NS_LABEL) && rest.isEmpty()) {
+      server.writeAddresses(type, out, random);
       return Rcode.NOERROR;
     }
-    return top.equals(SERVER) ? inNamespace(rest, type, out) : Rcode.NXDOMAIN;
+    return top.equals(NS_LABEL) ? resolveInNamespace(rest, type, out) : Rcode.NXDOMAIN;
   }
 
   /** Resolves the labels that precede {@code ns}, of which there is at least one. */
-  private Rcode inNamespace(List<String> name, int type, ResponseWriter out) {
+  private Rcode resolveInNamespace(List<String> name, int type, ResponseWriter out) {
     int size = name.size();
-    if (!Namespace.isName(name.get(size - 1))
+    if (!Namespace.isValidName(name.get(size - 1))
         || (size > 1 && !name.get(size - 2).equals(SERVICES))) {
       return Rcode.NXDOMAIN;
     }
     return size <= 2
         ? Rcode.NOERROR
-        : service(Namespace.of(name.get(size - 1)), name.subList(0, size - 2), type, out);
+        : resolveService(Namespace.of(name.get(size - 1)), name.subList(0, size - 2), type, out);
   }
 
-  private static Rcode address(String hex, int type, ResponseWriter out) {
+  private static Rcode resolveAddress(String hex, int type, ResponseWriter out) {
     if ((hex.length() != 8 && hex.length() != 32) || !hex.chars().allMatch(HexFormat::isHexDigit)) {
       return Rcode.NXDOMAIN;
     }
@@ -173,8 +175,9 @@ final class Zone {
   }
 
   /** Resolves the labels that precede {@code service}, of which there is at least one. */
-  private Rcode service(Namespace namespace, List<String> name, int type, ResponseWriter out) {
-    Rcode rcode = exactName(namespace, name, type, out);
+  private Rcode resolveService(
+      Namespace namespace, List<String> name, int type, ResponseWriter out) {
+    Rcode rcode = resolveExactName(namespace, name, type, out);
     return rcode == Rcode.NXDOMAIN && isParentOfTagName(namespace, name) ? Rcode.NOERROR : rcode;
   }
 
@@ -190,7 +193,8 @@ final class Zone {
     return service != null && index.recordsOf(service).mayHaveTagEndingIn(service, suffix);
   }
 
-  private Rcode exactName(Namespace namespace, List<String> name, int type, ResponseWriter out) {
+  private Rcode resolveExactName(
+      Namespace namespace, List<String> name, int type, ResponseWriter out) {
     int size = name.size();
     String first = name.get(0);
     String last = name.get(size - 1);
@@ -202,26 +206,27 @@ final class Zone {
     boolean aboveSchemes = size == 2 && !underscored && first.equals(TCP);
     boolean scheme = size == 3 && name.get(1).equals(TCP) && first.startsWith("_");
     if (!plain && !underscored && !aboveSchemes && !scheme) {
-      return tagged(namespace, name, type, out);
+      return resolveTagged(namespace, name, type, out);
     }
     CatalogueView view = index.view();
     Service service = index.find(view, namespace, underscored ? first.substring(1) : last);
-    Records records =
+    EndpointRecords records =
         service == null ? null : index.records(service, scheme ? first.substring(1) : null);
     if (records == null) {
-      return absent(view, namespace);
+      return notFoundCode(view, namespace);
     }
     if (plain) {
-      records.answerAddresses(type, out, random);
+      records.writeAddresses(type, out, random);
     }
     if (!aboveSchemes && (type == Wire.SRV || (type == Wire.ANY && !out.hasAnswers()))) {
-      records.answerServices(out, random);
+      records.writeSrvRecords(out, random);
     }
     return Rcode.NOERROR;
   }
 
   /** Resolves a name that includes a tag, which may itself contain dots. */
-  private Rcode tagged(Namespace namespace, List<String> name, int type, ResponseWriter out) {
+  private Rcode resolveTagged(
+      Namespace namespace, List<String> name, int type, ResponseWriter out) {
     String first = name.get(0);
     String last = name.get(name.size() - 1);
     boolean underscored = name.size() == 2 && first.startsWith("_") && last.startsWith("_");
@@ -229,15 +234,16 @@ final class Zone {
         underscored ? last.substring(1) : String.join(".", name.subList(0, name.size() - 1));
     CatalogueView view = index.view();
     Service service = index.find(view, namespace, underscored ? first.substring(1) : last);
-    Records records = service == null ? null : index.recordsOf(service).withTag(service, tag);
+    EndpointRecords records =
+        service == null ? null : index.recordsOf(service).withTag(service, tag);
     if (records == null) {
-      return absent(view, namespace);
+      return notFoundCode(view, namespace);
     }
     if (!underscored) {
-      records.answerAddresses(type, out, random);
+      records.writeAddresses(type, out, random);
     }
     if (type == Wire.SRV || (type == Wire.ANY && !out.hasAnswers())) {
-      records.answerServices(out, random);
+      records.writeSrvRecords(out, random);
     }
     return Rcode.NOERROR;
   }
@@ -246,7 +252,7 @@ final class Zone {
    * Returns NXDOMAIN, or SERVFAIL if the catalog is loading or incomplete. SERVFAIL makes a
    * resolver try the next member, which may know the service.
    */
-  private static Rcode absent(CatalogueView view, Namespace namespace) {
+  private static Rcode notFoundCode(CatalogueView view, Namespace namespace) {
     return view.loaded() && !view.isIncomplete(namespace) ? Rcode.NXDOMAIN : Rcode.SERVFAIL;
   }
 }

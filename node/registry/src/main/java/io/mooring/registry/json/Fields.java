@@ -25,7 +25,7 @@ public class Fields {
   /**
    * How a requested name is matched against field names. An exact match always takes precedence.
    */
-  public enum Names {
+  public enum NameMatching {
     EXACT,
     /**
      * Ignores case, like Go's JSON decoder, and underscores: {@code check_id} matches {@code
@@ -35,7 +35,7 @@ public class Fields {
   }
 
   /** How a value of the wrong type is treated. */
-  public enum Types {
+  public enum TypeHandling {
     /** It is an error. */
     STRICT,
     /**
@@ -56,7 +56,7 @@ public class Fields {
    *
    * @param rule the text that follows the name in the message, such as {@code must be a string}
    */
-  public record Fault(Kind kind, String name, String rule) {
+  public record FieldError(Kind kind, String name, String rule) {
 
     /** The categories of error, which APIs word differently. */
     public enum Kind {
@@ -77,7 +77,8 @@ public class Fields {
    *
    * @param errors creates the exceptions that the accessors throw
    */
-  public record Syntax(Names names, Types types, Function<Fault, RuntimeException> errors) {}
+  public record Syntax(
+      NameMatching names, TypeHandling types, Function<FieldError, RuntimeException> errors) {}
 
   /** A number with more digits may overflow a long. */
   private static final int MAX_DIGITS = 18;
@@ -101,7 +102,9 @@ public class Fields {
     return new Fields(
         json,
         new Syntax(
-            Names.EXACT, Types.TOLERANT, fault -> new IllegalArgumentException(fault.text())));
+            NameMatching.EXACT,
+            TypeHandling.TOLERANT,
+            fault -> new IllegalArgumentException(fault.text())));
   }
 
   /** Parses a Go duration, such as {@code 1m30s}. Returns null if it is malformed. */
@@ -119,7 +122,7 @@ public class Fields {
   /** Returns a field's value of any type, or null if it is absent. */
   public @Nullable Object value(String name) {
     Object exact = json.getValue(name);
-    if (exact != null || syntax.names == Names.EXACT) {
+    if (exact != null || syntax.names == NameMatching.EXACT) {
       return exact;
     }
     if (foldedNames == null) {
@@ -170,10 +173,10 @@ public class Fields {
     if (value == null) {
       return null;
     }
-    if (value instanceof String || (syntax.types == Types.CONVERTED && isScalar(value))) {
+    if (value instanceof String || (syntax.types == TypeHandling.CONVERTED && isScalar(value))) {
       return value.toString();
     }
-    refuse(Fault.Kind.TYPE, name, "must be a string");
+    reject(FieldError.Kind.TYPE, name, "must be a string");
     return null;
   }
 
@@ -192,7 +195,7 @@ public class Fields {
   public final String required(String name) {
     String text = optional(name);
     if (text == null) {
-      throw error(Fault.Kind.MISSING, name, "is missing");
+      throw error(FieldError.Kind.MISSING, name, "is missing");
     }
     return text;
   }
@@ -201,20 +204,20 @@ public class Fields {
 
   /** Returns a boolean, or false if it is absent. */
   public final boolean isTrue(String name) {
-    Object value = nonText(name);
+    Object value = nonStringValue(name);
     if (value == null || value instanceof Boolean) {
       return Boolean.TRUE.equals(value);
     }
-    if (syntax.types == Types.CONVERTED && (value.equals("true") || value.equals("false"))) {
+    if (syntax.types == TypeHandling.CONVERTED && (value.equals("true") || value.equals("false"))) {
       return value.equals("true");
     }
-    refuse(Fault.Kind.TYPE, name, "must be true or false");
+    reject(FieldError.Kind.TYPE, name, "must be true or false");
     return false;
   }
 
   /** Returns an integer, which may be negative. */
   public final long number(String name, long absent) {
-    Object value = nonText(name);
+    Object value = nonStringValue(name);
     if (value == null) {
       return absent;
     }
@@ -225,7 +228,7 @@ public class Fields {
         // Rejected below, like a value of the wrong type.
       }
     }
-    refuse(Fault.Kind.TYPE, name, "must be an integer");
+    reject(FieldError.Kind.TYPE, name, "must be an integer");
     return absent;
   }
 
@@ -235,7 +238,7 @@ public class Fields {
    * @param min must not be negative
    */
   public final long number(String name, long min, long max, long absent) {
-    Object value = nonText(name);
+    Object value = nonStringValue(name);
     if (value == null) {
       return absent;
     }
@@ -246,12 +249,14 @@ public class Fields {
     }
     boolean whole = digits || value instanceof Integer || value instanceof Long;
     String range = max == Long.MAX_VALUE ? "of at least " + min : "from " + min + " to " + max;
-    refuse(whole ? Fault.Kind.RANGE : Fault.Kind.TYPE, name, "must be an integer " + range);
+    reject(
+        whole ? FieldError.Kind.RANGE : FieldError.Kind.TYPE, name, "must be an integer " + range);
     return absent;
   }
 
   private boolean mayBeNumber(Object value) {
-    return value instanceof Number || (value instanceof String && syntax.types != Types.STRICT);
+    return value instanceof Number
+        || (value instanceof String && syntax.types != TypeHandling.STRICT);
   }
 
   private static boolean isDigits(String text) {
@@ -278,7 +283,7 @@ public class Fields {
     if (ns != null && ns >= 0) {
       return ns;
     }
-    refuse(Fault.Kind.DURATION, name, "must be a duration such as 10s");
+    reject(FieldError.Kind.DURATION, name, "must be a duration such as 10s");
     return 0;
   }
 
@@ -286,12 +291,12 @@ public class Fields {
 
   /** Returns a nested object, which is empty if it is absent. */
   public final Fields object(String name) {
-    Object value = nonText(name);
+    Object value = nonStringValue(name);
     if (value instanceof JsonObject object) {
       return new Fields(object, syntax);
     }
     if (value != null) {
-      refuse(Fault.Kind.TYPE, name, "must be an object");
+      reject(FieldError.Kind.TYPE, name, "must be an object");
     }
     return new Fields(new JsonObject(), syntax);
   }
@@ -304,8 +309,9 @@ public class Fields {
     Map<String, String> strings = new TreeMap<>();
     for (Map.Entry<String, Object> entry : object(name).json) {
       Object value = Objects.requireNonNullElse(entry.getValue(), "");
-      if (!(value instanceof String || (syntax.types == Types.CONVERTED && isScalar(value)))) {
-        refuse(Fault.Kind.TYPE, name, "must have only string values");
+      if (!(value instanceof String
+          || (syntax.types == TypeHandling.CONVERTED && isScalar(value)))) {
+        reject(FieldError.Kind.TYPE, name, "must have only string values");
       }
       strings.put(entry.getKey(), value.toString());
     }
@@ -329,12 +335,12 @@ public class Fields {
    * @param type {@link String} or {@link JsonObject}
    */
   public final <T> List<T> array(String name, Class<T> type) {
-    Object value = nonText(name);
+    Object value = nonStringValue(name);
     JsonArray array = value instanceof JsonArray given ? given : new JsonArray();
     List<T> elements = array.stream().filter(type::isInstance).map(type::cast).toList();
     if ((value != null && !(value instanceof JsonArray)) || elements.size() < array.size()) {
       String ofType = type == String.class ? "strings" : "objects";
-      refuse(Fault.Kind.TYPE, name, "must be an array of " + ofType);
+      reject(FieldError.Kind.TYPE, name, "must be an array of " + ofType);
     }
     return elements;
   }
@@ -342,12 +348,12 @@ public class Fields {
   // Errors.
 
   /**
-   * Returns the value of a field that is not expected to be a string. With {@link Types#CONVERTED},
-   * an empty string is treated as absent.
+   * Returns the value of a field that is not expected to be a string. With {@link
+   * TypeHandling#CONVERTED}, an empty string is treated as absent.
    */
-  private @Nullable Object nonText(String name) {
+  private @Nullable Object nonStringValue(String name) {
     Object value = value(name);
-    return syntax.types == Types.CONVERTED && "".equals(value) ? null : value;
+    return syntax.types == TypeHandling.CONVERTED && "".equals(value) ? null : value;
   }
 
   private static boolean isScalar(Object value) {
@@ -355,14 +361,14 @@ public class Fields {
   }
 
   /** Throws, unless the reader is tolerant. */
-  private void refuse(Fault.Kind kind, String name, String rule) {
-    if (syntax.types != Types.TOLERANT) {
+  private void reject(FieldError.Kind kind, String name, String rule) {
+    if (syntax.types != TypeHandling.TOLERANT) {
       throw error(kind, name, rule);
     }
   }
 
   /** Returns the API's exception for an invalid field. */
-  public final RuntimeException error(Fault.Kind kind, String name, String rule) {
-    return syntax.errors.apply(new Fault(kind, name, rule));
+  public final RuntimeException error(FieldError.Kind kind, String name, String rule) {
+    return syntax.errors.apply(new FieldError(kind, name, rule));
   }
 }

@@ -83,12 +83,12 @@ public final class LeaderTask {
       return;
     }
     try {
-      enter(term.getAsLong());
+      switchTerm(term.getAsLong());
       if (isOnDuty() && !ticking) {
         tick();
       }
     } finally {
-      planNextLook();
+      scheduleNextCheck();
     }
   }
 
@@ -101,10 +101,10 @@ public final class LeaderTask {
   public void close() {
     closed = true;
     cancelTimer();
-    enter(STANDING_BY);
+    switchTerm(STANDING_BY);
   }
 
-  private void enter(long newTerm) {
+  private void switchTerm(long newTerm) {
     if (newTerm == servedTerm) {
       return;
     }
@@ -126,7 +126,7 @@ public final class LeaderTask {
         .onComplete(done -> ticking = false);
   }
 
-  private void planNextLook() {
+  private void scheduleNextCheck() {
     cancelTimer();
     if (!closed && !duty.isIdle()) {
       timer = loop.alignedTimer(periodNs.getAsLong(), this::wake);

@@ -1,13 +1,13 @@
 package io.mooring.registry.leader;
 
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.base.Dangers;
+import io.mooring.base.HealthWarnings;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.Loop;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;
 import io.mooring.registry.json.Fields;
-import io.mooring.service.inquiry.Inquiries;
+import io.mooring.service.inquiry.PeerQueries;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the {@link RegistrySettings} and {@link Duties} of the other members, and raises a
- * health warning while their settings differ from this member's.
+ * Collects the {@link RegistrySettings} and {@link TaskAssignment} of the other members, and raises
+ * a health warning while their settings differ from this member's.
  *
  * <p>Settings change only on restart, so each member is queried once per connection. A member whose
  * own settings are not {@linkplain RegistrySettings#inUse in use} responds to queries but sends
@@ -42,8 +42,8 @@ public final class MemberSurvey {
       long memberId,
       Consensus consensus,
       MemberLinks links,
-      Duties duties,
-      Supplier<Inquiries> inquiries) {}
+      TaskAssignment duties,
+      Supplier<PeerQueries> inquiries) {}
 
   /**
    * The outcome of querying another member.
@@ -52,15 +52,15 @@ public final class MemberSurvey {
    *     it does not
    * @param definite false if the member did not respond, in which case it is queried again
    */
-  private record Answer(Set<String> duties, String difference, boolean definite) {}
+  private record Response(Set<String> duties, String difference, boolean definite) {}
 
   /** The survey's state for one connection to another member. */
-  private static final class Other {
+  private static final class PeerState {
     final long firstSeenNs;
-    @Nullable Answer answer;
-    Future<?> inquiry = Future.succeededFuture();
+    @Nullable Response response;
+    Future<?> query = Future.succeededFuture();
 
-    Other(long firstSeenNs) {
+    PeerState(long firstSeenNs) {
       this.firstSeenNs = firstSeenNs;
     }
   }
@@ -68,26 +68,26 @@ public final class MemberSurvey {
   private final Loop loop;
   private final Cluster cluster;
   private final RegistrySettings settings;
-  private final Dangers.Danger danger;
-  private final Map<Long, Other> others = new HashMap<>();
+  private final HealthWarnings.HealthWarning warning;
+  private final Map<Long, PeerState> others = new HashMap<>();
   private boolean closed;
 
   /**
    * Creates a survey that sends no queries until it is started.
    *
-   * @param danger the health warning returned by {@link #declareIn}
+   * @param warning the health warning returned by {@link #declareWarning}
    */
   public MemberSurvey(
-      Loop loop, Cluster cluster, RegistrySettings settings, Dangers.Danger danger) {
+      Loop loop, Cluster cluster, RegistrySettings settings, HealthWarnings.HealthWarning warning) {
     this.loop = loop;
     this.cluster = cluster;
     this.settings = settings;
-    this.danger = danger;
+    this.warning = warning;
   }
 
   /** Declares the health warning for mismatched settings. */
-  public static Dangers.Danger declareIn(Dangers dangers) {
-    return dangers.declare("settings-differ", "Members have different registry settings");
+  public static HealthWarnings.HealthWarning declareWarning(HealthWarnings warnings) {
+    return warnings.declare("settings-differ", "Members have different registry settings");
   }
 
   /** Starts checking periodically for new connections. */
@@ -103,7 +103,7 @@ public final class MemberSurvey {
   }
 
   /** Returns this member's response to another member's survey. */
-  public JsonObject answer() {
+  public JsonObject respond() {
     return JsonObject.of(
         "settings",
         settings.toJson(),
@@ -135,60 +135,60 @@ public final class MemberSurvey {
       if (id == cluster.memberId || cluster.links.connectedNs(id) < 0) {
         continue;
       }
-      Other other = others.computeIfAbsent(id, any -> new Other(loop.nowNs()));
-      if (other.inquiry.isComplete() && (other.answer == null || !other.answer.definite)) {
-        other.inquiry = ask(id, other);
-        firstInquiries.add(other.inquiry);
-      } else if (other.answer == null) {
-        firstInquiries.add(other.inquiry);
+      PeerState other = others.computeIfAbsent(id, any -> new PeerState(loop.nowNs()));
+      if (other.query.isComplete() && (other.response == null || !other.response.definite)) {
+        other.query = query(id, other);
+        firstInquiries.add(other.query);
+      } else if (other.response == null) {
+        firstInquiries.add(other.query);
       }
     }
     return Future.join(firstInquiries);
   }
 
-  private Future<?> ask(long memberId, Other other) {
+  private Future<?> query(long memberId, PeerState other) {
     Requester root = Requester.member(loop);
     return cluster
         .inquiries
         .get()
-        .ask(root.context(), memberId, TOPIC, new JsonObject())
-        .map(this::read)
-        .otherwise(new Answer(Set.of(), "", false))
+        .query(root.context(), memberId, TOPIC, new JsonObject())
+        .map(this::parseResponse)
+        .otherwise(new Response(Set.of(), "", false))
         .onSuccess(
-            answer -> {
-              other.answer = answer;
+            response -> {
+              other.response = response;
               publish();
             });
   }
 
-  private Answer read(JsonObject json) {
-    Fields answer = Fields.tolerant(json);
+  private Response parseResponse(JsonObject json) {
+    Fields response = Fields.tolerant(json);
     String flags =
-        settings.differencesFrom(answer.strings("settings")).stream()
+        settings.differencesFrom(response.strings("settings")).stream()
             .map(flag -> "--" + flag)
             .collect(Collectors.joining(", "));
-    return new Answer(
-        Set.copyOf(answer.texts("duties")), flags.isEmpty() ? "" : "differs in " + flags, true);
+    return new Response(
+        Set.copyOf(response.texts("duties")), flags.isEmpty() ? "" : "differs in " + flags, true);
   }
 
   private void publish() {
     Map<Long, Set<String>> duties = new HashMap<>();
     StringBuilder differences = new StringBuilder();
     for (Member member : cluster.consensus.view().members().list()) {
-      Other other = others.get(member.getID());
-      Answer answer = other == null ? null : other.answer;
-      if (answer != null) {
-        duties.put(member.getID(), answer.duties);
-        if (!answer.difference.isEmpty()) {
-          differences.append("Member %s %s. ".formatted(nameOf(member), answer.difference));
+      PeerState other = others.get(member.getID());
+      Response response = other == null ? null : other.response;
+      if (response != null) {
+        duties.put(member.getID(), response.duties);
+        if (!response.difference.isEmpty()) {
+          differences.append("Member %s %s. ".formatted(nameOf(member), response.difference));
         }
       }
     }
     cluster.duties.update(duties);
     if (differences.isEmpty()) {
-      danger.clear();
+      warning.clear();
     } else {
-      danger.raise(
+      warning.raise(
           differences
               + "Responses, probes and the expiry guard may vary with the member that is queried"
               + " or is the leader. Run all members with the same settings.");

@@ -1,7 +1,7 @@
 /**
  * Runs work that one member, normally the leader, does for the whole cluster. Start with {@link
  * io.mooring.registry.leader.LeaderTask}, which runs such work, and {@link
- * io.mooring.registry.leader.Duties}, which picks the member.
+ * io.mooring.registry.leader.TaskAssignment}, which picks the member.
  *
  * <p>Internal: not a supported API.
  */

@@ -29,11 +29,11 @@ public final class Arguments extends Fields {
 
   private static final Syntax STRICT =
       new Syntax(
-          Names.EXACT,
-          Types.CONVERTED,
+          NameMatching.EXACT,
+          TypeHandling.CONVERTED,
           fault -> invalid("\"" + fault.name() + "\" " + fault.rule()));
   private static final Syntax LENIENT =
-      new Syntax(Names.EXACT, Types.CONVERTED, fault -> invalid(fault.text()));
+      new Syntax(NameMatching.EXACT, TypeHandling.CONVERTED, fault -> invalid(fault.text()));
 
   /** All values of each query parameter, since parameters can repeat; empty for a body. */
   private final Map<String, List<String>> query;
@@ -70,7 +70,7 @@ public final class Arguments extends Fields {
       if (!(value instanceof String || typed.contains(name))) {
         throw invalid("\"" + name + "\" must be a quoted string");
       }
-      if (!isUnicode(value)) {
+      if (!isValidUnicode(value)) {
         throw invalid("\"" + name + "\" must be valid Unicode");
       }
       if (value instanceof JsonObject map && !hasOnlyStrings(map)) {
@@ -111,12 +111,13 @@ public final class Arguments extends Fields {
   }
 
   /** Returns whether all strings in a JSON value can be encoded as UTF-8. */
-  public static boolean isUnicode(@Nullable Object json) {
+  public static boolean isValidUnicode(@Nullable Object json) {
     if (json instanceof JsonObject object) {
-      return object.stream().allMatch(it -> isUnicode(it.getKey()) && isUnicode(it.getValue()));
+      return object.stream()
+          .allMatch(it -> isValidUnicode(it.getKey()) && isValidUnicode(it.getValue()));
     }
     if (json instanceof JsonArray array) {
-      return array.stream().allMatch(Arguments::isUnicode);
+      return array.stream().allMatch(Arguments::isValidUnicode);
     }
     return !(json instanceof String text) || UTF_8.newEncoder().canEncode(text);
   }
@@ -129,7 +130,7 @@ public final class Arguments extends Fields {
   @Override
   public @Nullable Object value(String name) {
     if (all(name).size() > 1) {
-      throw error(Fault.Kind.TYPE, name, "is given more than once");
+      throw error(FieldError.Kind.TYPE, name, "is given more than once");
     }
     return super.value(name);
   }
@@ -154,7 +155,7 @@ public final class Arguments extends Fields {
   public ServiceName service() {
     String name = required("service");
     if (name.chars().anyMatch(Character::isISOControl)) {
-      throw error(Fault.Kind.RANGE, "service", "must not contain control characters");
+      throw error(FieldError.Kind.RANGE, "service", "must not contain control characters");
     }
     return new ServiceName(namespace(), name);
   }
@@ -167,7 +168,7 @@ public final class Arguments extends Fields {
     }
     Long ns = parseDurationNs(text);
     if (ns == null || ns <= 0) {
-      throw error(Fault.Kind.DURATION, name, "must be a duration such as 500ms, 10s or 1h");
+      throw error(FieldError.Kind.DURATION, name, "must be a duration such as 500ms, 10s or 1h");
     }
     return TimeUnit.NANOSECONDS.toMillis(ns - 1) + 1;
   }
@@ -182,7 +183,7 @@ public final class Arguments extends Fields {
               ? "; this looks like a decimal ID, which in hexadecimal is "
                   + Long.toHexString(Long.parseUnsignedLong(text))
               : "";
-      throw error(Fault.Kind.TYPE, name, "must be up to 16 hexadecimal digits" + hint);
+      throw error(FieldError.Kind.TYPE, name, "must be up to 16 hexadecimal digits" + hint);
     }
     return text == null ? absent : Long.parseUnsignedLong(text, 16);
   }
@@ -192,7 +193,7 @@ public final class Arguments extends Fields {
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(text(name)));
     } catch (IllegalArgumentException e) {
-      throw error(Fault.Kind.TYPE, name, "must be base64-encoded");
+      throw error(FieldError.Kind.TYPE, name, "must be base64-encoded");
     }
   }
 }

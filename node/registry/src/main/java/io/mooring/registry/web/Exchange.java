@@ -55,7 +55,9 @@ public final class Exchange {
     return error(Code.INVALID_ARGUMENT, rule);
   }
 
-  /** Returns an exception that the pipeline turns into a response with {@link WebApi#refusal}. */
+  /**
+   * Returns an exception that the pipeline turns into a response with {@link WebApi#errorReply}.
+   */
   public static EtcdException error(Code code, String text) {
     return new TransportError(code, text).exception();
   }
@@ -80,7 +82,7 @@ public final class Exchange {
   }
 
   /** Returns the caller's IP address. */
-  public String caller() {
+  public String callerAddress() {
     return request.remoteAddress().hostAddress();
   }
 
@@ -159,7 +161,7 @@ public final class Exchange {
    */
   public @Nullable Object jsonValue() {
     Buffer text = body();
-    JsonShape shape = JsonShape.of(text);
+    JsonParseCost shape = JsonParseCost.of(text);
     if (shape.depth() > Limits.JSON_DEPTH) {
       throw invalid("the body is nested more than " + Limits.JSON_DEPTH + " levels deep");
     }
@@ -182,7 +184,7 @@ public final class Exchange {
    *     OUT_OF_RANGE} if it never could be
    */
   public void reserve(long bytes) {
-    if (!call.reservation.couldHold(bytes)) {
+    if (!call.reservation.couldEverFit(bytes)) {
       throw error(Code.OUT_OF_RANGE, "the request exceeds the member's per-request memory limit");
     }
     if (!call.reservation.tryReserve(bytes)) {
@@ -210,14 +212,15 @@ public final class Exchange {
    * @param onDisconnect runs if the client disconnects before the response is sent
    * @throws EtcdException "too many requests" if the share is exhausted
    */
-  public void hold(Namespace namespace, HttpReply kept, Runnable onDisconnect) {
-    call.hold(namespace.name(), kept, onDisconnect);
+  public void park(Namespace namespace, HttpReply kept, Runnable onDisconnect) {
+    call.park(namespace.name(), kept, onDisconnect);
   }
 
   /**
-   * Declares which services the request watches once it calls {@link #hold} or {@link #streams}.
+   * Declares which services the request watches once it calls {@link #park} or {@link
+   * #startStreaming}.
    */
-  public void watches(HttpTraffic.Interest services) {
+  public void setWatchedServices(HttpTraffic.Interest services) {
     call.interest = services;
   }
 
@@ -225,19 +228,19 @@ public final class Exchange {
    * Counts the request as a watcher until its response ends. The route must already have started
    * that response.
    */
-  public HttpReply streams() {
-    call.streams();
+  public HttpReply startStreaming() {
+    call.startStreaming();
     return HttpReply.WRITTEN_BY_ROUTE;
   }
 
   /**
-   * Cancels the deadline. Unlike with {@link #hold}, the request keeps its memory if the client
+   * Cancels the deadline. Unlike with {@link #park}, the request keeps its memory if the client
    * disconnects, so work that is shared with other requests continues.
    *
    * @throws EtcdException if the deadline has already passed
    */
-  public void endDeadline() {
-    call.endDeadline();
+  public void cancelDeadline() {
+    call.cancelDeadline();
   }
 
   /**

@@ -4,8 +4,8 @@ import io.mooring.base.BoundedCache;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.ClientShares.Resource;
-import io.mooring.eventloop.Holder;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -29,7 +29,7 @@ public final class HttpMemory {
    * Each request may use this much without being charged, so that heartbeats never touch the
    * accounts.
    */
-  static final int FREE_BYTES = 4 << 10;
+  static final int UNCOUNTED_BYTES = 4 << 10;
 
   /** The maximum memory usage of a small request. */
   private static final int SMALL_BYTES = 256 << 10;
@@ -50,7 +50,7 @@ public final class HttpMemory {
   private final SharedParts waitingParts;
   private final MemoryAccount nodeIndex;
   private final BoundedCache cache;
-  private final AtomicLong refusals = new AtomicLong();
+  private final AtomicLong rejections = new AtomicLong();
 
   public HttpMemory(MemoryLedger ledger) {
     this.small = ledger.account(MemoryUse.SMALL_HTTP);
@@ -79,8 +79,8 @@ public final class HttpMemory {
   }
 
   /** Returns how many times a request did not fit. */
-  public long refusals() {
-    return refusals.get();
+  public long rejections() {
+    return rejections.get();
   }
 
   /** Opens an empty reservation for a request. */
@@ -88,8 +88,8 @@ public final class HttpMemory {
     return new Reservation();
   }
 
-  private boolean refuse() {
-    refusals.incrementAndGet();
+  private boolean reject() {
+    rejections.incrementAndGet();
     return false;
   }
 
@@ -99,7 +99,7 @@ public final class HttpMemory {
     private final MemoryAccount account;
 
     @SuppressWarnings("ArrayAsKeyOfSetOrMap") // identity comparison is intended
-    private final Map<byte[], Integer> holders = new ConcurrentHashMap<>();
+    private final Map<byte[], Integer> referenceCounts = new ConcurrentHashMap<>();
 
     SharedParts(MemoryAccount account) {
       this.account = account;
@@ -112,7 +112,7 @@ public final class HttpMemory {
     /** Returns the total size of the parts that no request references yet. */
     long missingBytes(List<byte[]> body) {
       return body.stream()
-          .filter(part -> !holders.containsKey(part))
+          .filter(part -> !referenceCounts.containsKey(part))
           .distinct()
           .mapToLong(SharedParts::sizeOf)
           .sum();
@@ -127,10 +127,10 @@ public final class HttpMemory {
      *     concurrent requests may have made that estimate stale
      * @return an action that releases the parts and that memory
      */
-    Runnable hold(Holder client, List<byte[]> body, long acquiredBytes) {
+    Runnable retain(ClientIdentity client, List<byte[]> body, long acquiredBytes) {
       long bytes = 0;
       for (byte[] part : body) {
-        bytes += holders.merge(part, 1, Integer::sum) == 1 ? sizeOf(part) : 0;
+        bytes += referenceCounts.merge(part, 1, Integer::sum) == 1 ? sizeOf(part) : 0;
       }
       account.acquire(bytes - acquiredBytes);
       return () -> {
@@ -144,10 +144,10 @@ public final class HttpMemory {
      * Adds a reference to each part of a response. Returns an action that releases them, or null if
      * they don't fit.
      */
-    @Nullable Runnable tryHold(Holder client, List<byte[]> body) {
+    @Nullable Runnable tryRetain(ClientIdentity client, List<byte[]> body) {
       long bytes = missingBytes(body);
       return bytes == 0 || client.tryAcquireReply(account, bytes, 1)
-          ? hold(client, body, bytes)
+          ? retain(client, body, bytes)
           : null;
     }
 
@@ -155,7 +155,7 @@ public final class HttpMemory {
       long bytes = 0;
       for (byte[] part : body) {
         Integer left =
-            holders.computeIfPresent(part, (same, count) -> count > 1 ? count - 1 : null);
+            referenceCounts.computeIfPresent(part, (same, count) -> count > 1 ? count - 1 : null);
         bytes += left == null ? sizeOf(part) : 0;
       }
       account.release(bytes);
@@ -169,7 +169,7 @@ public final class HttpMemory {
    */
   final class Reservation {
 
-    private final AtomicLong freeBytes = new AtomicLong();
+    private final AtomicLong uncountedBytes = new AtomicLong();
     private final AtomicLong smallBytes = new AtomicLong();
     private final AtomicLong largeBytes = new AtomicLong();
     private final Queue<Runnable> releases = new ConcurrentLinkedQueue<>();
@@ -182,7 +182,7 @@ public final class HttpMemory {
     }
 
     /** Returns whether this much additional memory would fit if there were no other requests. */
-    boolean couldHold(long bytes) {
+    boolean couldEverFit(long bytes) {
       long totalBytes = ownBytes() + bytes;
       return totalBytes <= SMALL_BYTES || totalBytes <= large.maxCapacityBytes();
     }
@@ -193,8 +193,8 @@ public final class HttpMemory {
 
     /** Charges bytes until the reservation is closed. Returns false if they don't fit. */
     boolean tryReserve(long bytes) {
-      if (freeBytes.get() + bytes <= FREE_BYTES) {
-        freeBytes.addAndGet(bytes);
+      if (uncountedBytes.get() + bytes <= UNCOUNTED_BYTES) {
+        uncountedBytes.addAndGet(bytes);
         return true;
       }
       if (ownBytes() + bytes <= SMALL_BYTES && small.tryAcquire(bytes)) {
@@ -203,7 +203,7 @@ public final class HttpMemory {
         largeBytes.addAndGet(bytes);
         isLarge = true;
       } else {
-        return refuse();
+        return reject();
       }
       return isStillOpen();
     }
@@ -221,14 +221,14 @@ public final class HttpMemory {
      * Charges the parts of a response until the reservation is closed. Returns false if they don't
      * fit.
      */
-    boolean tryRetain(Holder client, List<byte[]> body) {
+    boolean tryRetain(ClientIdentity client, List<byte[]> body) {
       long bodyBytes = body.stream().mapToLong(SharedParts::sizeOf).sum();
       Runnable release =
-          ownBytes() + bodyBytes <= SMALL_BYTES ? smallParts.tryHold(client, body) : null;
+          ownBytes() + bodyBytes <= SMALL_BYTES ? smallParts.tryRetain(client, body) : null;
       if (release == null) {
-        release = largeParts.tryHold(client, body);
+        release = largeParts.tryRetain(client, body);
         if (release == null) {
-          return refuse();
+          return reject();
         }
         isLarge = true;
       }
@@ -241,18 +241,18 @@ public final class HttpMemory {
      * and adds the parts of a response, until the reservation is closed. Returns false if they
      * don't fit.
      */
-    boolean tryWait(Holder client, List<byte[]> body) {
+    boolean tryMoveToWaiting(ClientIdentity client, List<byte[]> body) {
       if (!client.tryAcquire(Resource.WAITING_QUERIES)) {
-        return refuse();
+        return reject();
       }
-      long queryBytes = WAITING_QUERY_BYTES + freeBytes.get() + ownBytes();
+      long queryBytes = WAITING_QUERY_BYTES + uncountedBytes.get() + ownBytes();
       long partBytes = waitingParts.missingBytes(body);
       if (!client.tryAcquire(waiting, queryBytes + partBytes)) {
         client.release(Resource.WAITING_QUERIES);
-        return refuse();
+        return reject();
       }
       releaseAll();
-      releases.add(waitingParts.hold(client, body, partBytes));
+      releases.add(waitingParts.retain(client, body, partBytes));
       releases.add(
           () -> {
             client.release(waiting, queryBytes);

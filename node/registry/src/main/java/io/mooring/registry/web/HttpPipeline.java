@@ -5,19 +5,19 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.audit.Auditor;
 import io.mooring.base.BackPressure;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.SlowReaders;
 import io.mooring.machine.auth.Access;
 import io.mooring.net.grpc.ClientAddress;
-import io.mooring.net.grpc.Holders;
+import io.mooring.net.grpc.ClientIdentities;
 import io.mooring.net.grpc.StatusMapper;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
+import io.mooring.service.call.CallOrigin;
+import io.mooring.service.call.CredentialCache;
 import io.mooring.service.call.Credentials;
-import io.mooring.service.call.Origin;
-import io.mooring.service.call.PasswordLogins;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
@@ -38,10 +38,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>If any step fails or the deadline passes, the pipeline skips to the last step with the API's
- * {@link WebApi#refusal error response}, so every request gets exactly one response. The body stays
- * in the socket until the sender is authenticated, and all of the request's memory is charged to
- * the {@link HttpMemory} until the response has been written. A heartbeat has no body, and passes
- * through all steps in one event loop task.
+ * {@link WebApi#errorReply error response}, so every request gets exactly one response. The body
+ * stays in the socket until the sender is authenticated, and all of the request's memory is charged
+ * to the {@link HttpMemory} until the response has been written. A heartbeat has no body, and
+ * passes through all steps in one event loop task.
  */
 public final class HttpPipeline implements Handler<RoutingContext> {
 
@@ -62,7 +62,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
   public record Parts(
       Loop loop,
       AccessControl access,
-      PasswordLogins passwords,
+      CredentialCache passwords,
       HttpMemory budget,
       HttpTraffic traffic,
       SlowReaders slowReaders,
@@ -102,7 +102,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
   }
 
   /** The state of one request in the pipeline. */
-  final class Call implements Origin {
+  final class Call implements CallOrigin {
     final RoutingContext routing;
     final String path;
     final RouteTable.@Nullable Route route;
@@ -120,25 +120,25 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     /** Null unless the route accepts a body and the request may have one. */
     private @Nullable RequestBody body;
 
-    /** Null unless the route has parked the request with {@link #hold}. */
+    /** Null unless the route has parked the request with {@link #park}. */
     private @Nullable Runnable onDisconnect;
 
     /** Null unless the response is being written incrementally. */
     private @Nullable ReplyWriter writer;
 
     /** When the route parked the request. */
-    private long heldNs;
+    private long parkedAtNs;
 
     HttpTraffic.Interest interest = HttpTraffic.Interest.NONE;
     private String user = "";
-    private Holder holder;
+    private ClientIdentity holder;
     private boolean counted;
     private boolean replied;
 
     private Call(RoutingContext routing) {
       this.routing = routing;
       this.request = routing.request();
-      this.holder = Holders.of(request);
+      this.holder = ClientIdentities.of(request);
       this.path = api.routedPath(Objects.requireNonNullElse(request.path(), ""));
       this.route = routes.find(request.method().name(), path);
       this.kind =
@@ -148,20 +148,20 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     private void start() {
-      if (route != null && route.maxBodyBytes > 0 && RequestBody.mayFollow(request)) {
+      if (route != null && route.maxBodyBytes > 0 && RequestBody.mayHaveBody(request)) {
         body = new RequestBody(request, route.maxBodyBytes, api, reservation);
       }
       if (!request.response().closed()) {
         request.response().closeHandler(closed -> disconnected());
       }
       Future.succeededFuture(request)
-          .compose(any -> check(api.login(request)))
+          .compose(any -> authenticate(api.login(request)))
           .compose(this::serve)
           .onComplete(reply -> reply(reply, null), this::fail);
     }
 
-    private Future<Credentials> check(Login login) {
-      Future<Credentials> checked = login.check(parts.passwords, parts.loop, deadlineNs);
+    private Future<Credentials> authenticate(PresentedCredentials login) {
+      Future<Credentials> checked = login.verify(parts.passwords, parts.loop, deadlineNs);
       Auditor auditor = parts.auditor;
       return auditor == null
           ? checked
@@ -179,7 +179,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       }
       // A password has been verified by now, but a token has not.
       Future<?> allowed =
-          found.need == Access.Need.NOTHING && credentials.token() == null
+          found.need == Access.Privilege.NOTHING && credentials.token() == null
               ? Future.succeededFuture()
               : parts.access.local(caller, () -> Access.need(found.need));
       return allowed
@@ -206,14 +206,14 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     @Override
-    public Holder holder() {
+    public ClientIdentity holder() {
       return holder;
     }
 
     @Override
     public void authenticated(String user) {
       this.user = user;
-      holder = holder.as(user);
+      holder = holder.withUser(user);
     }
 
     @Override
@@ -221,14 +221,14 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       return context == null ? Credentials.NONE : context.credentials();
     }
 
-    /** See {@link Exchange#hold}. */
-    void hold(String namespace, HttpReply kept, Runnable whenDisconnected) {
-      if (!reservation.tryWait(holder.in(namespace), kept.body())) {
+    /** See {@link Exchange#park}. */
+    void park(String namespace, HttpReply kept, Runnable whenDisconnected) {
+      if (!reservation.tryMoveToWaiting(holder.withNamespace(namespace), kept.body())) {
         throw BackPressure.Reason.WAITING_QUERIES.exception();
       }
       deadline.cancel();
       onDisconnect = whenDisconnected;
-      heldNs = parts.loop.nowNs();
+      parkedAtNs = parts.loop.nowNs();
       countRequest();
       if (replied) {
         whenDisconnected.run(); // the deadline has passed, so don't wait
@@ -252,12 +252,12 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     private void countReply(int status, @Nullable WireError error) {
-      long endNs = onDisconnect == null ? parts.loop.nowNs() : heldNs;
+      long endNs = onDisconnect == null ? parts.loop.nowNs() : parkedAtNs;
       parts.traffic.replied(kind, status, error, endNs - beganNs);
     }
 
-    /** See {@link Exchange#streams}. */
-    void streams() {
+    /** See {@link Exchange#startStreaming}. */
+    void startStreaming() {
       HttpServerResponse response = request.response();
       if (!replied && !response.ended() && !response.closed()) {
         countReply(response.getStatusCode(), null);
@@ -266,8 +266,8 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       }
     }
 
-    /** See {@link Exchange#endDeadline}. */
-    void endDeadline() {
+    /** See {@link Exchange#cancelDeadline}. */
+    void cancelDeadline() {
       if (replied) {
         throw EtcdError.DEADLINE_EXCEEDED.exception();
       }
@@ -276,7 +276,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
 
     private void expire() {
       abandon();
-      refuse(EtcdError.DEADLINE_EXCEEDED);
+      replyWithError(EtcdError.DEADLINE_EXCEEDED);
     }
 
     /**
@@ -304,17 +304,17 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     private void fail(Throwable cause) {
-      holder.recordIfRefused(cause);
+      holder.recordIfRejected(cause);
       WireError error =
           StatusMapper.errorOf(cause, route == null ? "an unknown route" : route.pattern());
       // The store's response budget is exhausted. To the client, that is the same overload as
       // running out of HTTP memory.
-      refuse(error.equals(ReplyBuffer.REFUSAL) ? EtcdError.TOO_MANY_REQUESTS : error);
+      replyWithError(error.equals(ReplyBuffer.REJECTION) ? EtcdError.TOO_MANY_REQUESTS : error);
     }
 
-    private void refuse(WireError error) {
+    private void replyWithError(WireError error) {
       if (!replied) {
-        reply(api.refusal(error), error);
+        reply(api.errorReply(error), error);
       }
     }
 
@@ -337,7 +337,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       } else if (!send(reply, error)) {
         boolean read = request.method().equals(HttpMethod.GET) || error != null;
         WireError noMemory = read ? EtcdError.TOO_MANY_REQUESTS : REPLY_DOES_NOT_FIT;
-        send(api.refusal(noMemory), noMemory);
+        send(api.errorReply(noMemory), noMemory);
       }
     }
 
@@ -348,13 +348,13 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       if (request.response().closed()) {
         reservation.close();
       } else if (ReplyWriter.isSmall(reply)) {
-        ReplyWriter.writeAtOnce(request.response(), reply);
+        ReplyWriter.writeSmall(request.response(), reply);
         holder.countSent(reply.sizeBytes());
         reservation.close();
       } else {
         ReplyWriter large = new ReplyWriter(parts, request, reply, reservation, holder);
         if (!large.tryReserve()) {
-          holder.refused(BackPressure.Reason.HTTP_MEMORY);
+          holder.recordRejection(BackPressure.Reason.HTTP_MEMORY);
           return false;
         }
         writer = large;

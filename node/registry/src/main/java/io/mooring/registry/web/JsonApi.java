@@ -29,7 +29,7 @@ public abstract class JsonApi implements WebApi {
 
   private final String name;
   private final HttpPipeline.Parts parts;
-  private final WireError otherSite;
+  private final WireError crossOriginError;
   private final RouteTable routes = new RouteTable();
   private @Nullable HttpPipeline pipeline;
 
@@ -41,7 +41,7 @@ public abstract class JsonApi implements WebApi {
   protected JsonApi(String name, HttpPipeline.Parts parts) {
     this.name = name;
     this.parts = parts;
-    this.otherSite =
+    this.crossOriginError =
         HttpErrors.of(
             Code.PERMISSION_DENIED, "cross-origin requests to the " + name + " are not allowed");
   }
@@ -52,8 +52,8 @@ public abstract class JsonApi implements WebApi {
         .response()
         .putHeader(HttpHeaders.CACHE_CONTROL, "no-store")
         .putHeader("X-Content-Type-Options", "nosniff");
-    if (BrowserGuard.isFromOtherSite(routing)) {
-      refuse(routing.response(), otherSite);
+    if (BrowserGuard.isCrossSite(routing)) {
+      sendError(routing.response(), crossOriginError);
       return;
     }
     if (pipeline == null) {
@@ -65,9 +65,9 @@ public abstract class JsonApi implements WebApi {
   /**
    * Sends an error response, for a route that writes its own response and has not started it yet.
    */
-  public final void refuse(HttpServerResponse response, WireError error) {
+  public final void sendError(HttpServerResponse response, WireError error) {
     if (!response.closed() && !response.headWritten()) {
-      ReplyWriter.writeAtOnce(response, refusal(error));
+      ReplyWriter.writeSmall(response, errorReply(error));
     }
   }
 
@@ -77,8 +77,8 @@ public abstract class JsonApi implements WebApi {
   }
 
   @Override
-  public Login login(HttpServerRequest request) {
-    return Login.token(CallMetadata.of(request::getHeader).token());
+  public PresentedCredentials login(HttpServerRequest request) {
+    return PresentedCredentials.token(CallMetadata.of(request::getHeader).token());
   }
 
   @Override
@@ -87,7 +87,7 @@ public abstract class JsonApi implements WebApi {
   }
 
   @Override
-  public final HttpReply refusal(WireError error) {
+  public final HttpReply errorReply(WireError error) {
     int status = statusOf(error);
     HttpReply reply = reply(status, JsonErrors.ofUnary(error));
     return status == 401 ? reply.with("WWW-Authenticate", "Bearer") : reply;
@@ -112,8 +112,8 @@ public abstract class JsonApi implements WebApi {
   protected static Map<String, List<String>> queryOf(Exchange exchange) {
     try {
       return exchange.parameters();
-    } catch (EtcdException refused) {
-      throw reworded(refused);
+    } catch (EtcdException rejected) {
+      throw reworded(rejected);
     }
   }
 
@@ -121,14 +121,14 @@ public abstract class JsonApi implements WebApi {
   protected static JsonObject bodyOf(Exchange exchange) {
     try {
       return exchange.json();
-    } catch (EtcdException refused) {
-      throw reworded(refused);
+    } catch (EtcdException rejected) {
+      throw reworded(rejected);
     }
   }
 
-  private static EtcdException reworded(EtcdException refused) {
-    return refused.error().code() == Code.INVALID_ARGUMENT
-        ? Arguments.invalid(refused.error().text())
-        : refused;
+  private static EtcdException reworded(EtcdException rejected) {
+    return rejected.error().code() == Code.INVALID_ARGUMENT
+        ? Arguments.invalid(rejected.error().text())
+        : rejected;
   }
 }

@@ -1,7 +1,7 @@
 package io.mooring.registry.web;
 
 import io.mooring.api.error.EtcdException;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.SlowReaders;
 import io.mooring.net.vertx.NettyChannel;
@@ -42,9 +42,9 @@ final class ReplyWriter {
   private final HttpServerResponse response;
   private final HttpReply reply;
   private final HttpMemory.Reservation reservation;
-  private final Holder client;
+  private final ClientIdentity client;
 
-  private int sliceBytes = HttpMemory.FREE_BYTES;
+  private int sliceBytes = HttpMemory.UNCOUNTED_BYTES;
   private long reservedPageBytes;
 
   // The data being written: first the response body, and then each page.
@@ -61,7 +61,7 @@ final class ReplyWriter {
       HttpServerRequest request,
       HttpReply reply,
       HttpMemory.Reservation reservation,
-      Holder client) {
+      ClientIdentity client) {
     this.client = client;
     this.loop = pipeline.loop();
     this.slowReaders = pipeline.slowReaders();
@@ -74,11 +74,11 @@ final class ReplyWriter {
 
   /** Returns whether a response is small enough not to be charged to the memory budget. */
   static boolean isSmall(HttpReply reply) {
-    return reply.pages() == null && reply.sizeBytes() <= HttpMemory.FREE_BYTES;
+    return reply.pages() == null && reply.sizeBytes() <= HttpMemory.UNCOUNTED_BYTES;
   }
 
   /** Writes a {@link #isSmall small} response in one step. */
-  static void writeAtOnce(HttpServerResponse response, HttpReply reply) {
+  static void writeSmall(HttpServerResponse response, HttpReply reply) {
     writeHead(response, reply);
     response.end(VertxAdapters.wrap(Unpooled.wrappedBuffer(reply.body().toArray(new byte[0][]))));
   }
@@ -116,7 +116,7 @@ final class ReplyWriter {
 
   void start() {
     writeHead(response, reply);
-    progress();
+    recordProgress();
     writeSlices();
   }
 
@@ -127,7 +127,7 @@ final class ReplyWriter {
         return;
       }
       if (bytesSinceProgress >= SlowReaders.PROGRESS_BYTES) {
-        progress();
+        recordProgress();
       }
       Buffer slice = nextSlice();
       bytesSinceProgress += slice.length();
@@ -174,7 +174,7 @@ final class ReplyWriter {
     } else if (reservePage(page.length)) {
       parts = List.of(page);
       nextPart = 0;
-      progress();
+      recordProgress();
       loop.execute(this::writeSlices); // avoids recursion if the source completes synchronously
     } else {
       reset();
@@ -185,7 +185,7 @@ final class ReplyWriter {
    * Records progress by registering with {@link SlowReaders} again, because a page may be charged
    * to a different account than the body.
    */
-  private void progress() {
+  private void recordProgress() {
     if (reader != null) {
       reader.end();
     }

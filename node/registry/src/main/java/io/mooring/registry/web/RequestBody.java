@@ -38,7 +38,7 @@ final class RequestBody {
   }
 
   /** Returns false if the request's headers indicate that it has no body. */
-  static boolean mayFollow(HttpServerRequest request) {
+  static boolean mayHaveBody(HttpServerRequest request) {
     String length = request.getHeader(HttpHeaders.CONTENT_LENGTH);
     return request.version() == HttpVersion.HTTP_2
         || request.getHeader(HttpHeaders.TRANSFER_ENCODING) != null
@@ -67,7 +67,7 @@ final class RequestBody {
 
   private void append(Buffer part) {
     if (received.length() + part.length() > maxBytes) {
-      refuse(api.tooLarge(maxBytes));
+      reject(api.tooLarge(maxBytes));
     } else if (reservation.tryReserve((long) GROWTH_FACTOR * part.length())) {
       received.appendBuffer(part);
     } else {
@@ -75,14 +75,14 @@ final class RequestBody {
     }
   }
 
-  private void refuse(WireError error) {
+  private void reject(WireError error) {
     read.tryFail(error.exception());
   }
 
   /** Discards the unread part of the body, so that the connection can be reused. */
   void discardRest() {
     if (!read.future().succeeded()) {
-      refuse(EtcdError.DEADLINE_EXCEEDED);
+      reject(EtcdError.DEADLINE_EXCEEDED);
       if (!request.isEnded()) {
         // Removing the handlers drops the request's reference to the bytes received so far.
         request.handler(null).endHandler(null).exceptionHandler(null).resume();

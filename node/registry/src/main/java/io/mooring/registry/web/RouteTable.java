@@ -1,7 +1,7 @@
 package io.mooring.registry.web;
 
 import io.mooring.base.Check;
-import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Access.Privilege;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -35,7 +35,7 @@ public final class RouteTable {
   /** Serves a route's requests on their event loop. */
   @FunctionalInterface
   public interface Handler {
-    /** An exception or a failed future is turned into a response by {@link WebApi#refusal}. */
+    /** An exception or a failed future is turned into a response by {@link WebApi#errorReply}. */
     Future<HttpReply> serve(Exchange exchange);
   }
 
@@ -49,7 +49,7 @@ public final class RouteTable {
     private final List<String> segments;
     final Handler handler;
     int maxBodyBytes;
-    Need need = Need.NOTHING;
+    Privilege need = Privilege.NOTHING;
     HttpTraffic.Type type;
 
     private Route(String method, String pattern, Handler handler) {
@@ -66,14 +66,14 @@ public final class RouteTable {
      */
     public Route body(int maxBytes) {
       maxBodyBytes = maxBytes;
-      return need == Need.NOTHING ? needs(Need.USER) : this;
+      return need == Privilege.NOTHING ? needs(Privilege.USER) : this;
     }
 
     /**
      * Sets the minimum access that a caller needs when authentication is enabled. The handler must
      * still check permissions on the keys that it reads and writes.
      */
-    public Route needs(Need least) {
+    public Route needs(Privilege least) {
       need = least;
       return this;
     }
@@ -117,10 +117,10 @@ public final class RouteTable {
     @Nullable Node parameter;
 
     /** The routes whose patterns end here, by method. */
-    final Map<String, Route> ending = new HashMap<>();
+    final Map<String, Route> exactRoutes = new HashMap<>();
 
     /** The routes whose next segment is a trailing wildcard, by method. */
-    final Map<String, Route> takingRest = new HashMap<>();
+    final Map<String, Route> wildcardRoutes = new HashMap<>();
 
     Node child(String segment) {
       if (!segment.startsWith("{")) {
@@ -150,7 +150,7 @@ public final class RouteTable {
     for (String segment : route.segments.subList(0, route.segments.size() - (takesRest ? 1 : 0))) {
       node = node.child(segment);
     }
-    Map<String, Route> byMethod = takesRest ? node.takingRest : node.ending;
+    Map<String, Route> byMethod = takesRest ? node.wildcardRoutes : node.exactRoutes;
     Check.that(byMethod.put(method, route) == null, "a route with two handlers");
     routes.add(route);
     return route;
@@ -180,7 +180,7 @@ public final class RouteTable {
    */
   private static @Nullable Route find(Node node, String method, String path, int start) {
     if (start > path.length()) {
-      return withMethod(node.ending, method);
+      return withMethod(node.exactRoutes, method);
     }
     int end = segmentEnd(path, start);
     Route found = null;
@@ -191,7 +191,7 @@ public final class RouteTable {
     if (found == null && node.parameter != null && end > start) {
       found = find(node.parameter, method, path, end + 1);
     }
-    return found == null ? withMethod(node.takingRest, method) : found;
+    return found == null ? withMethod(node.wildcardRoutes, method) : found;
   }
 
   private static @Nullable Route withMethod(Map<String, Route> routes, String method) {

@@ -16,10 +16,10 @@ public interface WebApi {
   RouteTable routes();
 
   /** Extracts the credentials from a request. May throw an {@code EtcdException}. */
-  Login login(HttpServerRequest request);
+  PresentedCredentials login(HttpServerRequest request);
 
   /**
-   * Returns the request timeout, which does not apply once a request is {@link Exchange#hold
+   * Returns the request timeout, which does not apply once a request is {@link Exchange#park
    * parked}.
    */
   long timeoutNs();
@@ -28,7 +28,7 @@ public interface WebApi {
    * Returns the response for an error, whether the handler failed or the request was rejected
    * before reaching it.
    */
-  HttpReply refusal(WireError error);
+  HttpReply errorReply(WireError error);
 
   /**
    * Returns the response to a request that matches no route.

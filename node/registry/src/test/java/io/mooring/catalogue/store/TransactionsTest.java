@@ -2,7 +2,7 @@ package io.mooring.catalogue.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.admission.Reserve.Claim;
+import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.eventloop.Loop;
@@ -57,15 +57,16 @@ class TransactionsTest {
     Outcome outcome =
         member.consensus.applyNow(
             Command.newBuilder().setTxn(txn).build(), InlineReadBudget.unlimited());
-    if (outcome.refusal() != null) {
-      return Future.failedFuture(outcome.refusal().exception());
+    if (outcome.rejection() != null) {
+      return Future.failedFuture(outcome.rejection().exception());
     }
     HeaderWriter headers = new HeaderWriter(1, 1, () -> 1);
     return Future.succeededFuture(
-        ReplyBuffer.toWrite(headers.encode(outcome.response(), outcome.revision()), member.budget));
+        ReplyBuffer.forWrite(
+            headers.encode(outcome.response(), outcome.revision()), member.budget));
   }
 
-  private static Transactions.Result commit(Transaction transaction) {
+  private static Transactions.Result commit(TxnBuilder transaction) {
     return transactions.commit(root, transaction).result();
   }
 
@@ -84,13 +85,12 @@ class TransactionsTest {
             found -> {
               StoredKey stored = found.one(value);
               if (attempts.incrementAndGet() <= interferences) {
-                commit(new Transaction().put(key, stored.text() + "o"));
+                commit(new TxnBuilder().put(key, stored.text() + "o"));
               }
               if (interferences == Integer.MAX_VALUE) {
                 SCHEDULER.advance(TimeUnit.MILLISECONDS.toNanos(500));
               }
-              Transaction write =
-                  new Transaction().ifUnchanged(stored).put(key, stored.text() + "!");
+              TxnBuilder write = new TxnBuilder().ifUnchanged(stored).put(key, stored.text() + "!");
               return Decision.commit(write, attempts.get());
             });
     SCHEDULER.runUntil(update::isComplete, 1_000);
@@ -114,17 +114,17 @@ class TransactionsTest {
 
   @Test
   void onlyThePutOfAValueTakesATransactionOffTheReserve() {
-    Transaction marks = new Transaction().delete("a").touch("mark");
-    Transaction release = new Transaction().put("a", "1").onReserve();
+    TxnBuilder marks = new TxnBuilder().delete("a").touch("mark");
+    TxnBuilder release = new TxnBuilder().put("a", "1").onReserve();
 
-    assertThat(new Transaction().nested(marks).nested(release).claim()).isEqualTo(Claim.REMOVAL);
-    assertThat(new Transaction().nested(release).put("b", "1").claim()).isEqualTo(Claim.NONE);
-    assertThat(marks.otherwise(new Transaction().put("b", "1")).claim()).isEqualTo(Claim.NONE);
+    assertThat(new TxnBuilder().nested(marks).nested(release).claim()).isEqualTo(Claim.REMOVAL);
+    assertThat(new TxnBuilder().nested(release).put("b", "1").claim()).isEqualTo(Claim.NONE);
+    assertThat(marks.otherwise(new TxnBuilder().put("b", "1")).claim()).isEqualTo(Claim.NONE);
   }
 
   @Test
   void aFailedReadAfterAWriteReportsTheWriteAsApplied() {
-    long revision = commit(new Transaction().put("written", "1")).revision();
+    long revision = commit(new TxnBuilder().put("written", "1")).revision();
     Read value = Read.key("written");
     Read refused = Read.key("written").atRevision(revision + 1);
 
@@ -136,7 +136,7 @@ class TransactionsTest {
 
   @Test
   void readsAreFoundByTheirNamesAndContinueAfterAPage() {
-    commit(new Transaction().put("p/a", "1").put("p/b", "2").put("p/c", "3").put("p0", "4"));
+    commit(new TxnBuilder().put("p/a", "1").put("p/b", "2").put("p/c", "3").put("p0", "4"));
     Read page = Read.prefix("p/").limit(2);
     Read absent = Read.key("p/");
     ReadResult found = read(absent, page);
@@ -151,16 +151,16 @@ class TransactionsTest {
 
   @Test
   void theAlternativeRunsUnderItsOwnConditions() {
-    long revision = commit(new Transaction().put("n/a", "1")).revision();
+    long revision = commit(new TxnBuilder().put("n/a", "1")).revision();
     for (long expected : new long[] {revision + 1, revision}) {
       Transactions.Result result =
           commit(
-              new Transaction()
+              new TxnBuilder()
                   .ifAbsent(Keys.prefix("n/"))
-                  .otherwise(new Transaction().ifModRevision("n/a", expected).delete("n/a")));
+                  .otherwise(new TxnBuilder().ifModRevision("n/a", expected).delete("n/a")));
       assertThat(result.succeeded()).isFalse();
       assertThat(result.nestedSucceeded()).isEqualTo(expected == revision);
     }
-    assertThat(commit(new Transaction().ifAbsent(Keys.prefix("n/"))).succeeded()).isTrue();
+    assertThat(commit(new TxnBuilder().ifAbsent(Keys.prefix("n/"))).succeeded()).isTrue();
   }
 }

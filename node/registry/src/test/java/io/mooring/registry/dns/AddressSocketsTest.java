@@ -97,7 +97,7 @@ class AddressSocketsTest {
   }
 
   private Bootstrap bootstrap() {
-    RateLimit unlimited = new RateLimit(0, 0, System.nanoTime());
+    ResponseRateLimiter unlimited = new ResponseRateLimiter(0, 0, System.nanoTime());
     return new Bootstrap()
         .group(loop)
         .handler(new UdpHandler(dns.responder, unlimited, new SplittableRandom(1), dns.meter));

@@ -12,7 +12,7 @@ import static org.xbill.DNS.Type.A;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -179,7 +179,7 @@ class DnsServerTest {
   void aPortThatIsTakenLeavesNothingOpen() throws IOException {
     try (DatagramSocket taken = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       assertThatThrownBy(() -> start(taken.getLocalPort(), 0))
-          .isInstanceOf(StartException.class)
+          .isInstanceOf(StartupException.class)
           .hasMessageStartingWith("listen-dns: 127.0.0.1:" + taken.getLocalPort() + ": cannot");
     }
     assertThat(Thread.getAllStackTraces().keySet()).noneMatch(t -> t.getName().equals("dns-test"));

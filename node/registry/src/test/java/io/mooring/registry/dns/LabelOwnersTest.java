@@ -40,7 +40,7 @@ class LabelOwnersTest {
     leave("api");
     register("订单-api", 2);
     assertThat(addresses("api")).isEmpty();
-    assertThat(addresses(Labels.withChecksum("订单-api"))).containsExactly("10.0.0.2");
+    assertThat(addresses(DnsLabels.withChecksum("订单-api"))).containsExactly("10.0.0.2");
     register("api", 3);
     assertThat(addresses("api")).containsExactly("10.0.0.3");
   }
@@ -55,7 +55,7 @@ class LabelOwnersTest {
     assertThat(addresses("user-rpc")).containsExactly("10.0.0.1");
     assertThat(dns.meter.collisions()).isOne();
     assertThat(dns.zone.nameOf(ServiceName.of("user.rpc"))).hasValue("user-rpc.service.mooring");
-    String second = Labels.withChecksum("user-rpc");
+    String second = DnsLabels.withChecksum("user-rpc");
     assertThat(dns.zone.nameOf(ServiceName.of("user-rpc"))).hasValue(second + ".service.mooring");
     assertThat(addresses(second)).containsExactly("10.0.0.3");
     leave("user.rpc");
@@ -88,11 +88,11 @@ class LabelOwnersTest {
   void theServicesThatLeftFirstLoseTheirLabels() {
     LabelOwners owners = new LabelOwners(DnsFixture.unsavedLabels(), List.of("s0"), dns.meter);
     for (int i = 0; i < Limits.DNS_ABSENT_SERVICES + 2; i++) {
-      owners.arrive(ServiceName.of("s" + i));
-      owners.leave(ServiceName.of("s" + i));
+      owners.onServiceAdded(ServiceName.of("s" + i));
+      owners.onServiceRemoved(ServiceName.of("s" + i));
     }
     owners.trim();
-    Stream.of("S0", "S1", "S2").map(ServiceName::of).forEach(owners::arrive);
+    Stream.of("S0", "S1", "S2").map(ServiceName::of).forEach(owners::onServiceAdded);
     assertThat(Stream.of("s0", "s1", "s2").map(owners::resolve))
         .containsExactly(null, ServiceName.of("S1"), null);
   }
@@ -101,14 +101,14 @@ class LabelOwnersTest {
   void aDamagedLineOfTheFileCostsOnlyItsLabel(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("labels");
     try (LabelFile labels = new LabelFile(file, Files::write, "test-labels")) {
-      new LabelOwners(labels, List.of(), dns.meter).arrive(ServiceName.of("api"));
+      new LabelOwners(labels, List.of(), dns.meter).onServiceAdded(ServiceName.of("api"));
     }
     Files.write(file, new byte[] {-1, ' ', 0}, StandardOpenOption.APPEND);
     try (LabelFile labels = new LabelFile(file, Files::write, "test-labels")) {
       LabelOwners owners = new LabelOwners(labels, List.of(), dns.meter);
-      owners.arrive(ServiceName.of("API"));
+      owners.onServiceAdded(ServiceName.of("API"));
       assertThat(owners.resolve("api")).isNull();
-      owners.arrive(ServiceName.of("api"));
+      owners.onServiceAdded(ServiceName.of("api"));
       assertThat(owners.resolve("api")).isEqualTo(ServiceName.of("api"));
     }
   }

@@ -3,15 +3,15 @@ package io.mooring.registry.json;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.registry.json.Fields.Names;
-import io.mooring.registry.json.Fields.Types;
+import io.mooring.registry.json.Fields.NameMatching;
+import io.mooring.registry.json.Fields.TypeHandling;
 import io.vertx.core.json.JsonObject;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class FieldsTest {
 
-  private static Fields read(Names names, Types types, String json) {
+  private static Fields read(NameMatching names, TypeHandling types, String json) {
     return new Fields(
         new JsonObject(json.replace('\'', '"')),
         new Fields.Syntax(
@@ -21,9 +21,9 @@ class FieldsTest {
   @Test
   void namesMatchAsTheSyntaxSaysAlsoInNestedObjects() {
     String json = "{'id':'lower','ID':'upper','check_id':'c','Name':null,'in':{'PORT':1}}";
-    assertThat(read(Names.EXACT, Types.STRICT, json).has("Id")).isFalse();
+    assertThat(read(NameMatching.EXACT, TypeHandling.STRICT, json).has("Id")).isFalse();
 
-    Fields fields = read(Names.ANY_CASE_OR_UNDERSCORES, Types.STRICT, json);
+    Fields fields = read(NameMatching.ANY_CASE_OR_UNDERSCORES, TypeHandling.STRICT, json);
     assertThat(fields.text("ID")).isEqualTo("upper");
     assertThat(fields.text("CheckID")).isEqualTo("c");
     assertThat(fields.object("In").number("Port", 0)).isEqualTo(1);
@@ -32,7 +32,8 @@ class FieldsTest {
 
   @Test
   void aStrictReaderRefusesEveryOtherType() {
-    Fields fields = read(Names.EXACT, Types.STRICT, "{'n':-1,'t':'7','a':['x',1],'m':{'k':1}}");
+    Fields fields =
+        read(NameMatching.EXACT, TypeHandling.STRICT, "{'n':-1,'t':'7','a':['x',1],'m':{'k':1}}");
     assertThatThrownBy(() -> fields.text("n")).hasMessage("TYPE: n must be a string");
     assertThatThrownBy(() -> fields.number("t", 0, 9, 0)).hasMessageStartingWith("TYPE");
     assertThatThrownBy(() -> fields.number("n", 0, 9, 0))
@@ -46,7 +47,10 @@ class FieldsTest {
   @Test
   void aConvertingReaderTakesScalarsInEitherForm() {
     Fields fields =
-        read(Names.EXACT, Types.CONVERTED, "{'n':7,'t':'7','b':'true','e':'','m':{'k':1}}");
+        read(
+            NameMatching.EXACT,
+            TypeHandling.CONVERTED,
+            "{'n':7,'t':'7','b':'true','e':'','m':{'k':1}}");
     assertThat(fields.text("n")).isEqualTo("7");
     assertThat(fields.number("t", 0, 9, 0)).isEqualTo(7);
     assertThat(fields.isTrue("b")).isTrue();
@@ -58,7 +62,11 @@ class FieldsTest {
 
   @Test
   void toATolerantReaderAnotherTypeIsAbsent() {
-    Fields fields = read(Names.EXACT, Types.TOLERANT, "{'n':1.5,'t':'7','a':['x',1],'m':{'k':[]}}");
+    Fields fields =
+        read(
+            NameMatching.EXACT,
+            TypeHandling.TOLERANT,
+            "{'n':1.5,'t':'7','a':['x',1],'m':{'k':[]}}");
     assertThat(fields.text("n", "none")).isEqualTo("none");
     assertThat(fields.number("n", 3)).isEqualTo(3);
     assertThat(fields.number("t", 1, 9, 0)).isEqualTo(7);
@@ -70,7 +78,10 @@ class FieldsTest {
   @Test
   void zeroValuesAndDurationsAreThoseOfGo() {
     Fields fields =
-        read(Names.EXACT, Types.STRICT, "{'z':{'a':0,'b':'','c':[],'d':false},'s':'1m','n':5}");
+        read(
+            NameMatching.EXACT,
+            TypeHandling.STRICT,
+            "{'z':{'a':0,'b':'','c':[],'d':false},'s':'1m','n':5}");
     assertThat(fields.has("z")).isTrue();
     assertThat(fields.isSet("z")).isFalse();
     assertThat(fields.isSet("n")).isTrue();

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.ClientShares;
-import io.mooring.eventloop.Holder;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +39,7 @@ class HttpMemoryTest {
   private final ClientShares shares = new ClientShares(ledger, () -> 40);
 
   private boolean tryWait(HttpMemory.Reservation query, String address, byte[]... parts) {
-    return query.tryWait(shares.connect(address, 1), List.of(parts));
+    return query.tryMoveToWaiting(shares.connect(address, 1), List.of(parts));
   }
 
   @Test
@@ -47,7 +47,7 @@ class HttpMemoryTest {
     HttpMemory.Reservation large = budget.open();
     assertThat(large.tryReserve(6 * MIB)).isTrue();
     assertThat(budget.open().tryReserve(MIB)).isFalse();
-    assertThat(budget.refusals()).isEqualTo(1);
+    assertThat(budget.rejections()).isEqualTo(1);
 
     List<HttpMemory.Reservation> small = Stream.generate(budget::open).limit(32).toList();
     assertThat(small).allMatch(account -> account.tryReserve(64 * KIB));
@@ -65,8 +65,9 @@ class HttpMemoryTest {
   void aReplyCountsOnceUntilItsLastReaderHasIt() {
     byte[] list = new byte[4 * MIB];
     List<HttpMemory.Reservation> readers = Stream.generate(budget::open).limit(1_000).toList();
-    assertThat(readers).allMatch(reader -> reader.tryRetain(Holder.MEMBER, List.of(list, list)));
-    assertThat(budget.open().tryRetain(Holder.MEMBER, List.of(list.clone()))).isFalse();
+    assertThat(readers)
+        .allMatch(reader -> reader.tryRetain(ClientIdentity.MEMBER, List.of(list, list)));
+    assertThat(budget.open().tryRetain(ClientIdentity.MEMBER, List.of(list.clone()))).isFalse();
     readers.subList(0, 999).forEach(HttpMemory.Reservation::close);
     assertThat(budget.requestBytes()).isBetween(4L * MIB, 4L * MIB + KIB);
     readers.get(999).close();
@@ -75,7 +76,7 @@ class HttpMemoryTest {
 
   @Test
   void theUnreadRepliesOfOneClientLeaveMemoryForThoseOfAnother() {
-    Holder stalled = shares.connect("blue", 1);
+    ClientIdentity stalled = shares.connect("blue", 1);
     List<HttpMemory.Reservation> unread = Stream.generate(budget::open).limit(30).toList();
     assertThat(
             unread.stream().filter(each -> each.tryRetain(stalled, List.of(new byte[300 * KIB]))))
@@ -92,8 +93,8 @@ class HttpMemoryTest {
 
   @Test
   void aRequestThatCanNeverFitIsToldApart() {
-    assertThat(budget.open().couldHold(6 * MIB)).isTrue();
-    assertThat(budget.open().couldHold(7 * MIB)).isFalse();
+    assertThat(budget.open().couldEverFit(6 * MIB)).isTrue();
+    assertThat(budget.open().couldEverFit(7 * MIB)).isFalse();
   }
 
   @Test
@@ -107,7 +108,7 @@ class HttpMemoryTest {
     HttpMemory.Reservation shop = budget.open();
     HttpMemory.Reservation list = budget.open();
     assertThat(tryWait(shop, "shop", new byte[500 * KIB])).isTrue();
-    assertThat(list.tryRetain(Holder.MEMBER, List.of(new byte[5 * MIB]))).isTrue();
+    assertThat(list.tryRetain(ClientIdentity.MEMBER, List.of(new byte[5 * MIB]))).isTrue();
 
     Stream.concat(blue.stream(), Stream.of(shop, list)).forEach(HttpMemory.Reservation::close);
     assertThat(budget.requestBytes()).isZero();
@@ -143,8 +144,8 @@ class HttpMemoryTest {
       HttpMemory.Reservation account = budget.open();
       CompletableFuture<Boolean> reader =
           CompletableFuture.supplyAsync(
-              () -> account.tryRetain(Holder.MEMBER, shared) && account.tryReserve(MIB));
-      account.tryRetain(Holder.MEMBER, shared);
+              () -> account.tryRetain(ClientIdentity.MEMBER, shared) && account.tryReserve(MIB));
+      account.tryRetain(ClientIdentity.MEMBER, shared);
       account.close();
       reader.join();
     }
@@ -178,9 +179,9 @@ class HttpMemoryTest {
 
   @Test
   void theShapeOfJsonIgnoresWhatIsInStrings() {
-    JsonShape text = JsonShape.of(Buffer.buffer("{\"a\":\"[[[\\\"{{{\\\\\",\"b\":[[]]}"));
+    JsonParseCost text = JsonParseCost.of(Buffer.buffer("{\"a\":\"[[[\\\"{{{\\\\\",\"b\":[[]]}"));
     assertThat(text.depth()).isEqualTo(3);
-    JsonShape objects = JsonShape.of(Buffer.buffer("[" + "{},".repeat(1_000) + "{}]"));
+    JsonParseCost objects = JsonParseCost.of(Buffer.buffer("[" + "{},".repeat(1_000) + "{}]"));
     assertThat(objects.heapBytes()).as("a map takes 56 bytes").isGreaterThan(56_000);
   }
 }

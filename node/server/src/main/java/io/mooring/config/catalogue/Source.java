@@ -13,7 +13,8 @@ public record Source(Layout layout, String prefix) {
   public static final Source STANDBY = new Source(Layout.MOORING, NamespaceKeys.DEFAULT.standby());
 
   /** Operator overrides, which are not instances. */
-  public static final Source CONTROL = new Source(Layout.MOORING, NamespaceKeys.DEFAULT.control());
+  public static final Source CONTROL =
+      new Source(Layout.MOORING, NamespaceKeys.DEFAULT.overrides());
 
   /** TTL check keys. Only their deletion matters to the catalog. */
   public static final Source ALIVE = new Source(Layout.MOORING, NamespaceKeys.DEFAULT.alive());
@@ -34,7 +35,7 @@ public record Source(Layout layout, String prefix) {
           new Source(Layout.SKYDNS, "/skydns/"));
 
   /** Returns whether this source is followed in the given namespace. */
-  public boolean isIn(NamespaceKeys namespace) {
+  public boolean isFollowedIn(NamespaceKeys namespace) {
     return namespace.isDefault() || prefix.startsWith("/");
   }
 

@@ -38,7 +38,7 @@ final class ChunkJoiner extends ChannelOutboundHandlerAdapter {
   private final ArrayDeque<Long> announced = new ArrayDeque<>(1);
 
   /** Bytes remaining in the current chunk; 0 between chunks. */
-  private long missingBytes;
+  private long remainingBytes;
 
   private ChunkJoiner(ChannelHandlerContext encoder) {
     this.encoder = encoder;
@@ -74,21 +74,21 @@ final class ChunkJoiner extends ChannelOutboundHandlerAdapter {
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
     if (!(message instanceof HttpContent content) || message instanceof HttpResponse) {
       context.write(message, promise);
-    } else if (missingBytes > 0) {
+    } else if (remainingBytes > 0) {
       writePart(context, content, promise);
     } else if (!announced.isEmpty() && !content.content().isReadable()) {
       content.release();
-      missingBytes = announced.remove();
-      encoder.write(ascii(Long.toHexString(missingBytes) + LINE_END), promise);
+      remainingBytes = announced.remove();
+      encoder.write(ascii(Long.toHexString(remainingBytes) + LINE_END), promise);
     } else {
       context.write(message, promise);
     }
   }
 
   private void writePart(ChannelHandlerContext context, HttpContent part, ChannelPromise promise) {
-    missingBytes -= part.content().readableBytes();
-    Check.that(missingBytes >= 0, "a message is longer than its chunk");
-    if (missingBytes > 0) {
+    remainingBytes -= part.content().readableBytes();
+    Check.that(remainingBytes >= 0, "a message is longer than its chunk");
+    if (remainingBytes > 0) {
       encoder.write(part.content(), promise);
       return;
     }

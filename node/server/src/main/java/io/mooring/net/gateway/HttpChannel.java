@@ -105,7 +105,7 @@ final class HttpChannel implements TextChannel {
   }
 
   @Override
-  public Future<Void> refuse(int httpStatus, WireError error, Buffer text) {
+  public Future<Void> reject(int httpStatus, WireError error, Buffer text) {
     if (error.code() == Code.UNAUTHENTICATED) {
       response.putHeader("WWW-Authenticate", error.text());
     }

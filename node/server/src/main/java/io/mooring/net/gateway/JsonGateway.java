@@ -5,12 +5,12 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.ParseFailure;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.net.gateway.GatewayRoutes.Route;
 import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.net.grpc.CallMetadata;
+import io.mooring.net.grpc.ClientIdentities;
 import io.mooring.net.grpc.GrpcMethod;
-import io.mooring.net.grpc.Holders;
 import io.mooring.net.tls.CertificateUser;
 import io.mooring.net.vertx.WebSocketFragmenter;
 import io.vertx.core.http.Cookie;
@@ -91,7 +91,7 @@ public final class JsonGateway {
     Route route =
         GatewayRoutes.find(prefix.equals(PREFIX) ? path : PREFIX + path.substring(prefix.length()));
     if (route == null) {
-      refuse(request, 404, new TransportError(Code.NOT_FOUND, "Not Found"));
+      reject(request, 404, new TransportError(Code.NOT_FOUND, "Not Found"));
     } else {
       serve(request, route);
     }
@@ -100,18 +100,18 @@ public final class JsonGateway {
   private void serve(HttpServerRequest request, Route route) {
     boolean webSocket = "websocket".equalsIgnoreCase(request.getHeader(HttpHeaders.UPGRADE));
     String timeout = request.getHeader("Grpc-Timeout");
-    Holder holder = Holders.of(request);
+    ClientIdentity holder = ClientIdentities.of(request);
     int maxTextBytes = JsonTransport.maxTextBytes(calls);
     CallMetadata metadata = metadata(request, webSocket);
     if (!webSocket && !request.method().equals(HttpMethod.POST)) {
-      refuse(request, 501, new TransportError(Code.UNIMPLEMENTED, "Method Not Allowed"));
+      reject(request, 501, new TransportError(Code.UNIMPLEMENTED, "Method Not Allowed"));
     } else if (!calls.serves(route.method())) {
-      refuse(request, 501, CallDispatcher.notServed(route.method()));
+      reject(request, 501, CallDispatcher.notServed(route.method()));
     } else if (timeout != null && !TIMEOUT.matcher(timeout).matches()) {
       String text = "invalid grpc-timeout: " + timeout;
-      refuse(request, 400, new TransportError(Code.INVALID_ARGUMENT, text));
+      reject(request, 400, new TransportError(Code.INVALID_ARGUMENT, text));
     } else if (metadata.token() == null && reliesOnCertificate(request, route)) {
-      refuse(request, 400, CERTIFICATE_IGNORED);
+      reject(request, 400, CERTIFICATE_IGNORED);
     } else if (webSocket) {
       SocketAddress client = request.remoteAddress();
       request
@@ -133,7 +133,7 @@ public final class JsonGateway {
                   LOG.debug("WebSocket handshake failed: {}", ParseFailure.ofConnection(cause)));
     } else if (route.method().kind() != GrpcMethod.Kind.BIDI_STREAM
         && bodyBytes(request) > maxTextBytes) {
-      refuse(request, JsonTransport.TOO_LARGE, JsonSplitter.tooLong(maxTextBytes));
+      reject(request, JsonTransport.TOO_LARGE, JsonSplitter.tooLong(maxTextBytes));
     } else {
       new JsonTransport(
               calls,
@@ -158,8 +158,8 @@ public final class JsonGateway {
         && !route.method().name().equals("Authenticate");
   }
 
-  private static void refuse(HttpServerRequest request, int status, WireError error) {
-    new HttpChannel(request).refuse(status, error, JsonErrors.ofUnary(error));
+  private static void reject(HttpServerRequest request, int status, WireError error) {
+    new HttpChannel(request).reject(status, error, JsonErrors.ofUnary(error));
   }
 
   /** Returns the declared body length, or 0 if there is none. */
@@ -186,8 +186,8 @@ public final class JsonGateway {
 
   /**
    * Returns the value of a metadata key, from either its dedicated header or a {@code
-   * Grpc-Metadata-} header. Browser scripts cannot set headers on a WebSocket, so they send the
-   * token as a subprotocol: {@code Sec-WebSocket-Protocol: Bearer, <token>}.
+   * Grpc-BackupMetadata-} header. Browser scripts cannot set headers on a WebSocket, so they send
+   * the token as a subprotocol: {@code Sec-WebSocket-Protocol: Bearer, <token>}.
    */
   private static @Nullable String metadata(
       HttpServerRequest request, String key, boolean webSocket) {

@@ -8,7 +8,7 @@ import io.mooring.api.error.WireError;
 import io.mooring.base.BackPressure;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.SlowReaders;
 import io.mooring.net.gateway.GatewayRoutes.Route;
 import io.mooring.net.grpc.Call;
@@ -16,8 +16,8 @@ import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.net.grpc.CallMetadata;
 import io.mooring.net.grpc.CallTransport;
 import io.mooring.net.grpc.ClientAddress;
-import io.mooring.net.grpc.DecodedRequests;
 import io.mooring.net.grpc.GrpcMethod;
+import io.mooring.net.grpc.RequestMemoryLimiter;
 import io.mooring.service.WatchService;
 import io.mooring.service.call.Credentials;
 import io.vertx.core.Future;
@@ -56,7 +56,7 @@ final class JsonTransport implements CallTransport {
   /**
    * Text up to this size is covered by the connection's own memory, and is not counted separately.
    */
-  private static final int FREE_TEXT_BYTES = 4 << 10;
+  private static final int UNCOUNTED_TEXT_BYTES = 4 << 10;
 
   /** A request is in memory twice: as text and as a message. */
   private static final int COPIES = 2;
@@ -71,12 +71,12 @@ final class JsonTransport implements CallTransport {
   private final Route route;
   private final TextChannel channel;
   private final @Nullable SocketAddress client;
-  private final Holder holder;
+  private final ClientIdentity holder;
   private final int maxMessageBytes;
   private final Call<?> call;
 
   private final JsonSplitter input;
-  private final boolean severalRequests;
+  private final boolean clientStreaming;
   private final MemoryAccount memory;
   private final SlowReaders slowClients;
   private long heldBytes;
@@ -85,7 +85,7 @@ final class JsonTransport implements CallTransport {
   private SlowReaders.@Nullable Reader sender;
 
   private long bytesSinceProgress;
-  private boolean requestTaken;
+  private boolean requestDelivered;
   private boolean paused;
   private boolean delivering;
 
@@ -99,7 +99,7 @@ final class JsonTransport implements CallTransport {
   private boolean inReply;
 
   /** Whether any text has been written to the client. */
-  private boolean begun;
+  private boolean responseStarted;
 
   /** Whether the call has ended, so that the exchange must close after the last response. */
   private boolean ending;
@@ -108,7 +108,7 @@ final class JsonTransport implements CallTransport {
   private boolean ended;
 
   /** Whether the call is ending because the client's text was rejected. */
-  private boolean refused;
+  private boolean rejected;
 
   /** Creates the transport and its call. */
   JsonTransport(
@@ -118,7 +118,7 @@ final class JsonTransport implements CallTransport {
       CallMetadata metadata,
       TextChannel channel,
       @Nullable SocketAddress client,
-      Holder holder) {
+      ClientIdentity holder) {
     this.holder = holder;
     this.client = client;
     this.memory = memory;
@@ -127,7 +127,7 @@ final class JsonTransport implements CallTransport {
     this.channel = channel;
     this.maxMessageBytes = calls.maxMessageBytes();
     this.input = new JsonSplitter(maxTextBytes(calls));
-    this.severalRequests = route.method().kind() == GrpcMethod.Kind.BIDI_STREAM;
+    this.clientStreaming = route.method().kind() == GrpcMethod.Kind.BIDI_STREAM;
     // Only a token authenticates a user here, never the name in a certificate: all clients behind a
     // proxy would otherwise get the proxy's identity.
     this.call =
@@ -140,7 +140,7 @@ final class JsonTransport implements CallTransport {
   }
 
   @Override
-  public Holder holder() {
+  public ClientIdentity holder() {
     return holder;
   }
 
@@ -157,14 +157,14 @@ final class JsonTransport implements CallTransport {
   /** Handles text received from the client. */
   void received(Buffer text) {
     // As in etcd, anything after a unary call's request is ignored.
-    if (!requestTaken && !call.isClosed()) {
+    if (!requestDelivered && !call.isClosed()) {
       input.add(text);
-      if (countInput()) {
+      if (reserveInputMemory()) {
         deliver();
-        watchSender(text.length());
+        monitorStalledSender(text.length());
       } else {
-        call.holder().refused(BackPressure.Reason.HTTP_MEMORY);
-        call.refuseMessage(DecodedRequests.NO_MEMORY);
+        call.holder().recordRejection(BackPressure.Reason.HTTP_MEMORY);
+        call.rejectMessage(RequestMemoryLimiter.NO_MEMORY);
       }
     }
   }
@@ -173,8 +173,8 @@ final class JsonTransport implements CallTransport {
    * Resizes this call's memory reservation to match the input buffer. Returns false if it does not
    * fit; it always fits if no other request uses the account.
    */
-  private boolean countInput() {
-    long bytes = input.capacity() <= FREE_TEXT_BYTES ? 0 : (long) COPIES * input.capacity();
+  private boolean reserveInputMemory() {
+    long bytes = input.capacity() <= UNCOUNTED_TEXT_BYTES ? 0 : (long) COPIES * input.capacity();
     if (bytes < heldBytes) {
       memory.release(heldBytes - bytes);
     } else if (bytes > heldBytes && memory.usedBytes() == heldBytes) {
@@ -189,9 +189,9 @@ final class JsonTransport implements CallTransport {
   /**
    * Monitors a client that stalls mid-request, because it ties up memory just like a slow reader.
    */
-  private void watchSender(int receivedBytes) {
+  private void monitorStalledSender(int receivedBytes) {
     bytesSinceProgress += receivedBytes;
-    boolean waits = heldBytes > 0 && !requestTaken;
+    boolean waits = heldBytes > 0 && !requestDelivered;
     if (sender != null && (!waits || bytesSinceProgress >= SlowReaders.PROGRESS_BYTES)) {
       sender.end();
       sender = null;
@@ -209,43 +209,43 @@ final class JsonTransport implements CallTransport {
     }
     delivering = true;
     try {
-      while (!paused && !requestTaken && !call.isClosed()) {
+      while (!paused && !requestDelivered && !call.isClosed()) {
         ByteBuffer object = input.next();
         if (object == null) {
           input.trim();
-          countInput();
-          watchSender(0);
+          reserveInputMemory();
+          monitorStalledSender(0);
           return;
         }
         deliver(JsonDecoder.decode(route.request(), object));
       }
-    } catch (EtcdException refusal) {
-      refuse(refusal.error());
+    } catch (EtcdException rejection) {
+      reject(rejection.error());
     } finally {
       delivering = false;
     }
   }
 
   private void deliver(byte[] message) {
-    requestTaken = !severalRequests;
+    requestDelivered = !clientStreaming;
     if (message.length > maxMessageBytes) {
-      refused = true;
-      call.refuseSize(message.length);
+      rejected = true;
+      call.rejectSize(message.length);
     } else {
-      call.receive(message, /* counted= */ !severalRequests);
+      call.receive(message, /* counted= */ !clientStreaming);
     }
   }
 
-  private void refuse(WireError reason) {
-    refused = true;
-    call.refuseMessage(reason);
+  private void reject(WireError reason) {
+    rejected = true;
+    call.rejectMessage(reason);
   }
 
   /** Called when the client has sent all its text. */
   void requestEnded() {
-    if (input.incomplete() && !requestTaken) {
-      refuse(JsonDecoder.invalid("unexpected end of JSON input").error());
-    } else if (!severalRequests && !requestTaken) {
+    if (input.incomplete() && !requestDelivered) {
+      reject(JsonDecoder.invalid("unexpected end of JSON input").error());
+    } else if (!clientStreaming && !requestDelivered) {
       deliver(new byte[0]);
     }
     call.requestsEnded();
@@ -329,7 +329,7 @@ final class JsonTransport implements CallTransport {
   }
 
   private Future<Void> write(Buffer text, boolean complete) {
-    begun = true;
+    responseStarted = true;
     if (complete) {
       replies.remove();
     }
@@ -364,10 +364,10 @@ final class JsonTransport implements CallTransport {
         route.method().kind() == GrpcMethod.Kind.UNARY
             ? JsonErrors.ofUnary(error)
             : JsonErrors.ofStream(error);
-    if (begun) {
+    if (responseStarted) {
       channel.fail(httpStatus(error), text);
     } else {
-      channel.refuse(httpStatus(error), error, text);
+      channel.reject(httpStatus(error), error, text);
     }
   }
 
@@ -377,7 +377,7 @@ final class JsonTransport implements CallTransport {
           Code.RESOURCE_EXHAUSTED); // Its status code is chosen for gRPC clients.
     }
     Code code = reason.code();
-    return refused && code == Code.RESOURCE_EXHAUSTED ? TOO_LARGE : JsonErrors.httpStatus(code);
+    return rejected && code == Code.RESOURCE_EXHAUSTED ? TOO_LARGE : JsonErrors.httpStatus(code);
   }
 
   @Override
@@ -393,8 +393,8 @@ final class JsonTransport implements CallTransport {
   @Override
   public void closed() {
     input.clear();
-    countInput();
-    watchSender(0);
+    reserveInputMemory();
+    monitorStalledSender(0);
     if (paused) {
       paused = false;
       channel.resume();

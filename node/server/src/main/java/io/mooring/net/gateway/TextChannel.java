@@ -37,7 +37,7 @@ interface TextChannel {
    * @param httpStatus the HTTP status code
    * @param text the error as JSON
    */
-  Future<Void> refuse(int httpStatus, WireError error, Buffer text);
+  Future<Void> reject(int httpStatus, WireError error, Buffer text);
 
   /**
    * Ends the exchange with an error, after something has been written. {@code httpStatus} is the

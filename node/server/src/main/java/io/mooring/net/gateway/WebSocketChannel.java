@@ -65,7 +65,7 @@ final class WebSocketChannel implements TextChannel {
   }
 
   @Override
-  public Future<Void> refuse(int httpStatus, WireError error, Buffer text) {
+  public Future<Void> reject(int httpStatus, WireError error, Buffer text) {
     return fail(httpStatus, text);
   }
 

@@ -6,13 +6,13 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.MooringError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.Limits;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.SlowReaders;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
+import io.mooring.service.call.CallOrigin;
 import io.mooring.service.call.Credentials;
-import io.mooring.service.call.Origin;
 import io.mooring.service.call.StreamRetries;
 import io.vertx.core.Future;
 import io.vertx.grpc.common.GrpcStatus;
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <Q> the request message
  */
-public abstract class Call<Q extends Message> implements Origin {
+public abstract class Call<Q extends Message> implements CallOrigin {
 
   private static final Logger LOG = LoggerFactory.getLogger(Call.class);
 
@@ -46,17 +46,19 @@ public abstract class Call<Q extends Message> implements Origin {
   private final MethodStats stats;
   private final CallTransport transport;
   private final CallContext context;
-  private @Nullable WireError refusal;
-  private Holder holder;
+  private @Nullable WireError rejection;
+  private ClientIdentity holder;
   private boolean goClient;
 
   /** Non-null while the call waits in the {@link LeaderGate}. */
-  private LeaderGate.@Nullable Waiter held;
+  private LeaderGate.@Nullable Waiter leaderWaiter;
 
   private boolean closed;
   private long beganNs;
 
-  /** The memory acquired from {@link DecodedRequests} for requests that the service still uses. */
+  /**
+   * The memory acquired from {@link RequestMemoryLimiter} for requests that the service still uses.
+   */
   private long requestBytes;
 
   /** Request bytes not yet counted for the client, whose user is known only after decoding. */
@@ -67,20 +69,20 @@ public abstract class Call<Q extends Message> implements Origin {
   /**
    * Creates the call.
    *
-   * @param refusal the error with which to reject the call because of its metadata, or null
+   * @param rejection the error with which to reject the call because of its metadata, or null
    */
   Call(
       CallDispatcher calls,
       GrpcRoutes.Route<Q> route,
       CallTransport transport,
       CallContext context,
-      @Nullable WireError refusal) {
+      @Nullable WireError rejection) {
     this.calls = calls;
     this.route = route;
     this.transport = transport;
     this.holder = transport.holder();
     this.context = context;
-    this.refusal = refusal;
+    this.rejection = rejection;
     this.stats = calls.stats().method(route.method());
   }
 
@@ -96,7 +98,7 @@ public abstract class Call<Q extends Message> implements Origin {
   }
 
   @Override
-  public final Holder holder() {
+  public final ClientIdentity holder() {
     return holder;
   }
 
@@ -111,7 +113,7 @@ public abstract class Call<Q extends Message> implements Origin {
 
   @Override
   public final void authenticated(String user) {
-    holder = holder.as(user);
+    holder = holder.withUser(user);
   }
 
   @Override
@@ -119,7 +121,7 @@ public abstract class Call<Q extends Message> implements Origin {
     return context.credentials();
   }
 
-  /** Called once before the first message, when {@link #refusal} is final. */
+  /** Called once before the first message, when {@link #rejection} is final. */
   abstract void onStart();
 
   /** Handles a request message. Not called after the call has closed. */
@@ -155,19 +157,19 @@ public abstract class Call<Q extends Message> implements Origin {
       deadlineTimer =
           calls.deadlines().at(context.deadlineNs(), () -> finish(EtcdError.DEADLINE_EXCEEDED));
     }
-    if (refusal == null && context.requireLeader() && !calls.leaderGate().hasLeader()) {
-      held = this::released;
+    if (rejection == null && context.requireLeader() && !calls.leaderGate().hasLeader()) {
+      leaderWaiter = this::onLeaderWaitEnded;
       transport.pauseRequests();
-      calls.leaderGate().hold(held);
+      calls.leaderGate().hold(leaderWaiter);
     } else {
       onStart();
     }
   }
 
-  private void released(boolean hasLeader) {
-    held = null;
+  private void onLeaderWaitEnded(boolean hasLeader) {
+    leaderWaiter = null;
     if (!hasLeader) {
-      refusal = EtcdError.NO_LEADER;
+      rejection = EtcdError.NO_LEADER;
     }
     onStart();
     if (!closed) {
@@ -193,17 +195,17 @@ public abstract class Call<Q extends Message> implements Origin {
       RequestType.Size size = route.request().measure(bytes, decodeErrorPrefix());
       requestBytes +=
           calls
-              .decodedRequests()
+              .requestMemoryLimiter()
               .acquire(size, counted ? 0 : bytes.length, route.unary() == null, holder);
       decoded = route.request().decode(bytes, decodeErrorPrefix());
-    } catch (EtcdException refusal) {
-      refuseMessage(refusal.error());
+    } catch (EtcdException rejection) {
+      rejectMessage(rejection.error());
       return;
     }
     try {
       onMessage(decoded);
     } catch (RuntimeException defect) {
-      finishAfter(defect);
+      finishWithFailure(defect);
     }
     if (route.bidi() != null) {
       countRequest();
@@ -219,24 +221,25 @@ public abstract class Call<Q extends Message> implements Origin {
   /** Releases the memory of all requests received so far, once the service no longer needs them. */
   final void releaseRequests() {
     if (requestBytes > 0) {
-      calls.decodedRequests().release(requestBytes);
+      calls.requestMemoryLimiter().release(requestBytes);
       requestBytes = 0;
     }
   }
 
   /** Ends the call because of a request message that the transport could not read. */
-  public final void refuseMessage(WireError error) {
+  public final void rejectMessage(WireError error) {
     if (!closed) {
       stats.receiveFailures.increment();
-      boolean overloaded = error.equals(DecodedRequests.NO_MEMORY) || error == MessageReader.LATE;
+      boolean overloaded =
+          error.equals(RequestMemoryLimiter.NO_MEMORY) || error == MessageReader.ARRIVAL_TIMEOUT;
       boolean goStream = route.bidi() != null && goClient;
       finish(overloaded && goStream ? StreamRetries.retryable(error) : error);
     }
   }
 
   /** Ends the call because a message exceeds the size limit, with grpc-go's error text. */
-  public final void refuseSize(long messageBytes) {
-    refuseMessage(
+  public final void rejectSize(long messageBytes) {
+    rejectMessage(
         MooringError.MESSAGE_TOO_LARGE.error(
             " (" + messageBytes + " vs. " + calls.maxMessageBytes() + ")"));
   }
@@ -279,8 +282,8 @@ public abstract class Call<Q extends Message> implements Origin {
    * Returns the error with which to reject the call because of its metadata, or null. etcd's
    * interceptors check this after the equivalent of {@link LearnerGuard}.
    */
-  final @Nullable WireError refusal() {
-    return refusal;
+  final @Nullable WireError rejection() {
+    return rejection;
   }
 
   /** Writes one stream message. Takes ownership of {@code reply}. */
@@ -291,7 +294,7 @@ public abstract class Call<Q extends Message> implements Origin {
     }
     countSent(reply);
     SlowReaders.@Nullable Reader unread =
-        endless() && reply.account() == null ? null : watch(reply);
+        endless() && reply.account() == null ? null : monitorUnread(reply);
     Future<Void> written = send(() -> transport.write(reply.bytes()));
     closeWhenWritten(reply, written, unread);
     if (written.failed()) {
@@ -331,7 +334,7 @@ public abstract class Call<Q extends Message> implements Origin {
     }
     close(GrpcStatus.OK);
     countSent(reply);
-    SlowReaders.@Nullable Reader unread = watch(reply);
+    SlowReaders.@Nullable Reader unread = monitorUnread(reply);
     Runnable progress = unread == null ? () -> {} : unread::progress;
     closeWhenWritten(reply, send(() -> transport.finish(reply.bytes(), progress)), unread);
   }
@@ -350,7 +353,7 @@ public abstract class Call<Q extends Message> implements Origin {
    * Ends the call at shutdown. Resets the stream if the client is slow, because the status would be
    * queued behind its unread data.
    */
-  final void interrupt() {
+  final void endAtShutdown() {
     if (!closed && transport.full()) {
       resetUnread();
     } else {
@@ -359,8 +362,8 @@ public abstract class Call<Q extends Message> implements Origin {
   }
 
   /** Ends the call with the status that corresponds to {@code failure}. */
-  final void finishAfter(Throwable failure) {
-    holder.recordIfRefused(failure);
+  final void finishWithFailure(Throwable failure) {
+    holder.recordIfRejected(failure);
     finish(StatusMapper.errorOf(failure, route.method().path()));
   }
 
@@ -398,7 +401,7 @@ public abstract class Call<Q extends Message> implements Origin {
    * Registers a response that occupies memory with {@link SlowReaders}, until the client has read
    * it.
    */
-  private SlowReaders.@Nullable Reader watch(ReplyBuffer reply) {
+  private SlowReaders.@Nullable Reader monitorUnread(ReplyBuffer reply) {
     if (!reply.needsClose()) {
       return null;
     }
@@ -438,8 +441,8 @@ public abstract class Call<Q extends Message> implements Origin {
     if (deadlineTimer != null) {
       deadlineTimer.cancel();
     }
-    if (held != null) {
-      calls.leaderGate().cancel(held);
+    if (leaderWaiter != null) {
+      calls.leaderGate().cancel(leaderWaiter);
     }
     stats.callHandled(status);
     if (route.bidi() == null) {

@@ -26,7 +26,7 @@ public final class CallDispatcher {
 
   private final Loop loop;
   private final int maxMessageBytes;
-  private final DecodedRequests decodedRequests;
+  private final RequestMemoryLimiter requestMemoryLimiter;
   private final GrpcRoutes routes;
   private final GrpcStats stats;
   private final LeaderGate leaderGate;
@@ -45,13 +45,13 @@ public final class CallDispatcher {
   CallDispatcher(
       Loop loop,
       int maxMessageBytes,
-      DecodedRequests decodedRequests,
+      RequestMemoryLimiter requestMemoryLimiter,
       GrpcRoutes routes,
       GrpcStats stats,
       LeaderGate leaderGate) {
     this.loop = loop;
     this.maxMessageBytes = maxMessageBytes;
-    this.decodedRequests = decodedRequests;
+    this.requestMemoryLimiter = requestMemoryLimiter;
     this.routes = routes;
     this.stats = stats;
     this.leaderGate = leaderGate;
@@ -83,20 +83,20 @@ public final class CallDispatcher {
     long deadlineNs =
         metadata.timeoutNs() < 0 ? CallContext.NO_DEADLINE : loop.nowNs() + metadata.timeoutNs();
     CallContext context = new CallContext(loop, deadlineNs, credentials, metadata.requireLeader());
-    Call<?> call = create(route, transport, context, refusal(metadata));
+    Call<?> call = create(route, transport, context, rejection(metadata));
     call.setGoClient(metadata.clientVersion() != null);
     return call;
   }
 
   private <Q extends Message> Call<Q> create(
-      Route<Q> route, CallTransport transport, CallContext context, @Nullable WireError refusal) {
+      Route<Q> route, CallTransport transport, CallContext context, @Nullable WireError rejection) {
     return route.unary() != null
-        ? new UnaryCall<>(this, route, transport, context, refusal)
-        : new StreamCall<>(this, route, transport, context, refusal);
+        ? new UnaryCall<>(this, route, transport, context, rejection)
+        : new StreamCall<>(this, route, transport, context, rejection);
   }
 
   /** Returns the error with which to reject a call because of its metadata, or null. */
-  private static @Nullable WireError refusal(CallMetadata metadata) {
+  private static @Nullable WireError rejection(CallMetadata metadata) {
     if (metadata.timeoutNs() == 0) {
       return EtcdError
           .DEADLINE_EXCEEDED; // The timer would fire only after the request had been executed.
@@ -146,7 +146,7 @@ public final class CallDispatcher {
 
   private void endStreamsIfDrained() {
     if (draining && finiteCallCount == 0 && !endlessCalls.isEmpty()) {
-      List.copyOf(endlessCalls).forEach(Call::interrupt);
+      List.copyOf(endlessCalls).forEach(Call::endAtShutdown);
     }
   }
 
@@ -163,8 +163,8 @@ public final class CallDispatcher {
     return slowReaders;
   }
 
-  DecodedRequests decodedRequests() {
-    return decodedRequests;
+  RequestMemoryLimiter requestMemoryLimiter() {
+    return requestMemoryLimiter;
   }
 
   Deadlines deadlines() {

@@ -2,7 +2,7 @@ package io.mooring.net.grpc;
 
 import io.mooring.api.error.WireError;
 import io.mooring.base.WireBuffer;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -28,10 +28,10 @@ public interface CallTransport {
   String clientAddress();
 
   /** Returns the identity of the connection's client. */
-  Holder holder();
+  ClientIdentity holder();
 
   /** Returns whether the transport supports {@link #writePart}. */
-  default boolean writesParts() {
+  default boolean supportsParts() {
     return false;
   }
 

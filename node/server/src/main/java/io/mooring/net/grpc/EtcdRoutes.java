@@ -52,8 +52,8 @@ import io.mooring.api.v3electionpb.ProclaimRequest;
 import io.mooring.api.v3electionpb.ResignRequest;
 import io.mooring.api.v3lockpb.LockRequest;
 import io.mooring.api.v3lockpb.UnlockRequest;
+import io.mooring.audit.AuditChanges;
 import io.mooring.audit.Auditor;
-import io.mooring.audit.Changes;
 import io.mooring.base.Check;
 import io.mooring.net.grpc.GrpcRoutes.UnaryMethod;
 import io.mooring.service.AuthService;
@@ -66,7 +66,7 @@ import io.mooring.service.LockService;
 import io.mooring.service.MaintenanceService;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.WatchService;
-import io.mooring.service.call.Origin;
+import io.mooring.service.call.CallOrigin;
 import io.vertx.core.json.JsonObject;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -137,7 +137,7 @@ public final class EtcdRoutes {
             audited(
                 auditor,
                 maintenance::moveLeader,
-                move -> Changes.ofMember("move-leader", move.getTargetID())));
+                move -> AuditChanges.ofMember("move-leader", move.getTargetID())));
   }
 
   private static void cluster(
@@ -150,14 +150,14 @@ public final class EtcdRoutes {
             audited(
                 auditor,
                 cluster::memberAdd,
-                add -> Changes.ofNewMember(add.getPeerURLsList(), add.getIsLearner())))
+                add -> AuditChanges.ofNewMember(add.getPeerURLsList(), add.getIsLearner())))
         .unary(
             service + "MemberRemove",
             MemberRemoveRequest.parser(),
             audited(
                 auditor,
                 cluster::memberRemove,
-                remove -> Changes.ofMember("member-remove", remove.getID())))
+                remove -> AuditChanges.ofMember("member-remove", remove.getID())))
         .unary(service + "MemberUpdate", MemberUpdateRequest.parser(), cluster::memberUpdate)
         .unary(service + "MemberList", MemberListRequest.parser(), cluster::memberList)
         .unary(
@@ -166,7 +166,7 @@ public final class EtcdRoutes {
             audited(
                 auditor,
                 cluster::memberPromote,
-                promote -> Changes.ofMember("member-promote", promote.getID())));
+                promote -> AuditChanges.ofMember("member-promote", promote.getID())));
   }
 
   private static void auth(GrpcRoutes routes, AuthService auth, @Nullable Auditor auditor) {
@@ -176,14 +176,14 @@ public final class EtcdRoutes {
         .unary(
             service + "UserAdd",
             AuthUserAddRequest.parser(),
-            audited(auditor, auth::userAdd, add -> Changes.ofUser("user-add", add.getName())))
+            audited(auditor, auth::userAdd, add -> AuditChanges.ofUser("user-add", add.getName())))
         .unary(
             service + "UserChangePassword",
             AuthUserChangePasswordRequest.parser(),
             audited(
                 auditor,
                 auth::userChangePassword,
-                change -> Changes.ofUser("user-passwd", change.getName())));
+                change -> AuditChanges.ofUser("user-passwd", change.getName())));
     replicated(
         routes, auth, "AuthEnable", AuthEnableRequest.parser(), AuthCommand.Builder::setEnable);
     replicated(
@@ -244,7 +244,7 @@ public final class EtcdRoutes {
       return auth::authenticate;
     }
     return (context, request) -> {
-      Origin origin = Check.present(context.origin(), "origin");
+      CallOrigin origin = Check.present(context.origin(), "origin");
       return auth.authenticate(context, request)
           .onFailure(
               cause -> auditor.loginFailed(context.loop(), origin, request.getName(), cause));
@@ -279,14 +279,14 @@ public final class EtcdRoutes {
 
   private static void lock(GrpcRoutes routes, LockService lock) {
     routes
-        .waiting("/v3lockpb.Lock/Lock", LockRequest.parser(), lock::lock)
+        .waitingUnary("/v3lockpb.Lock/Lock", LockRequest.parser(), lock::lock)
         .unary("/v3lockpb.Lock/Unlock", UnlockRequest.parser(), lock::unlock);
   }
 
   private static void election(GrpcRoutes routes, ElectionService election) {
     String service = "/v3electionpb.Election/";
     routes
-        .waiting(service + "Campaign", CampaignRequest.parser(), election::campaign)
+        .waitingUnary(service + "Campaign", CampaignRequest.parser(), election::campaign)
         .unary(service + "Proclaim", ProclaimRequest.parser(), election::proclaim)
         .unary(service + "Leader", LeaderRequest.parser(), election::leader)
         .endlessStream(service + "Observe", LeaderRequest.parser(), election::observe)

@@ -24,7 +24,7 @@ public final class GrpcHandler {
   private static final AsciiString FROM_GATEWAY = AsciiString.cached("grpcgateway-accept");
 
   private final CallDispatcher calls;
-  private final LargeRequests requests;
+  private final LargeRequestQueue requests;
   private final GrpcRoutes routes;
 
   /**
@@ -35,8 +35,8 @@ public final class GrpcHandler {
    */
   public GrpcHandler(
       Loop loop,
-      LargeRequests requests,
-      DecodedRequests decoded,
+      LargeRequestQueue requests,
+      RequestMemoryLimiter decoded,
       GrpcRoutes routes,
       GrpcStats stats,
       LeaderGate leaderGate) {
@@ -64,20 +64,20 @@ public final class GrpcHandler {
    */
   public void handle(ServerStream stream, Http2Headers headers, @Nullable String certificateUser) {
     CallMetadata metadata = CallMetadata.of(name -> Objects.toString(headers.get(name), null));
-    BadHeaders malformed = check(headers, metadata);
+    BadHeaders malformed = validateHeaders(headers, metadata);
     if (malformed != null) {
-      GrpcTransport.refuse(stream, malformed);
+      GrpcTransport.reject(stream, malformed);
       return;
     }
     String path = headers.path().toString();
     Route<?> route = routes.byPath().get(path);
     if (route == null) {
-      GrpcTransport.refuse(stream, BadHeaders.path(path));
+      GrpcTransport.reject(stream, BadHeaders.path(path));
       return;
     }
     String encoding = headers.get(ENCODING, IDENTITY).toString();
     if (!encoding.equals(IDENTITY) && !encoding.equals(GZIP) && !encoding.isEmpty()) {
-      GrpcTransport.refuse(stream, BadHeaders.encoding(encoding));
+      GrpcTransport.reject(stream, BadHeaders.encoding(encoding));
       return;
     }
     GrpcTransport transport =
@@ -95,7 +95,7 @@ public final class GrpcHandler {
    * Returns why a request is not valid gRPC, or null. The checks run in the same order as in
    * grpc-go.
    */
-  private static @Nullable BadHeaders check(Http2Headers headers, CallMetadata metadata) {
+  private static @Nullable BadHeaders validateHeaders(Http2Headers headers, CallMetadata metadata) {
     CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
     if (!isPlainGrpc(type)) {
       return BadHeaders.contentType(type); // For example, gRPC-Web.

@@ -128,7 +128,7 @@ public final class GrpcRoutes {
    * sends one response and ends the call. It can use {@link ReplyStream#onClose} to detect that the
    * client has given up.
    */
-  public <Q extends Message> GrpcRoutes waiting(
+  public <Q extends Message> GrpcRoutes waitingUnary(
       String path, Parser<Q> parser, ServerStreamMethod<Q> handler) {
     return add(
         path,

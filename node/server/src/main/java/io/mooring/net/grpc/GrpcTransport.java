@@ -6,9 +6,9 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.WireBuffer;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
-import io.mooring.net.grpc.StatusMapper.Ending;
+import io.mooring.net.grpc.StatusMapper.Trailers;
 import io.mooring.net.http2.HeaderBlock;
 import io.mooring.net.http2.ServerStream;
 import io.netty.buffer.ByteBuf;
@@ -35,7 +35,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   private static final List<String> RESPONSE_FIELDS =
       List.of(":status", "200", "content-type", CONTENT_TYPE);
   private static final HeaderBlock HEADERS = HeaderBlock.of(RESPONSE_FIELDS.toArray(String[]::new));
-  private static final HeaderBlock OK = status(List.of(), Ending.OK);
+  private static final HeaderBlock OK = status(List.of(), Trailers.OK);
 
   /** Pre-encoded, because most calls end with this status under overload. */
   private static final HeaderBlock OVERLOADED =
@@ -63,7 +63,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
    * @param gzip whether request messages may be compressed
    * @param requests limits request messages
    */
-  GrpcTransport(ServerStream stream, boolean gzip, LargeRequests requests, Loop loop) {
+  GrpcTransport(ServerStream stream, boolean gzip, LargeRequestQueue requests, Loop loop) {
     this.stream = stream;
     this.gzip = gzip;
     this.maxMessageBytes = requests.maxMessageBytes();
@@ -94,33 +94,33 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
       messages.stop(); // A second message would be ignored.
     }
     if (call.route().unary() != null) {
-      deliver(message, compressed, messages.hasShare() && !compressed);
+      deliver(message, compressed, messages.hasReservation() && !compressed);
     } else {
       deliver(message, compressed, /* counted= */ false);
-      messages.endShare();
+      messages.releaseReservation();
     }
   }
 
   private void deliver(byte[] message, boolean compressed, boolean counted) {
     if (compressed && !gzip) {
-      call.refuseMessage(COMPRESSED_WITHOUT_ENCODING);
+      call.rejectMessage(COMPRESSED_WITHOUT_ENCODING);
       return;
     }
     try {
-      call.receive(compressed ? Codec.gunzip(message, maxMessageBytes) : message, counted);
-    } catch (EtcdException refusal) {
-      call.refuseMessage(refusal.error());
+      call.receive(compressed ? GrpcFraming.gunzip(message, maxMessageBytes) : message, counted);
+    } catch (EtcdException rejection) {
+      call.rejectMessage(rejection.error());
     }
   }
 
   @Override
   public void onOversized(long bytes) {
-    call.refuseSize(bytes);
+    call.rejectSize(bytes);
   }
 
   @Override
-  public void onFault(WireError fault) {
-    call.refuseMessage(fault);
+  public void onError(WireError fault) {
+    call.rejectMessage(fault);
   }
 
   @Override
@@ -156,18 +156,18 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   }
 
   @Override
-  public Holder holder() {
-    return Holders.of(stream.connection().channel());
+  public ClientIdentity holder() {
+    return ClientIdentities.of(stream.connection().channel());
   }
 
   @Override
-  public boolean writesParts() {
+  public boolean supportsParts() {
     return true;
   }
 
   @Override
   public Future<Void> writePart(WireBuffer part, int messageBytes) {
-    if (!stream.answered()) {
+    if (!stream.responseStarted()) {
       stream.writeHeaders(HEADERS, false);
     }
     return sendChunks(part, messageBytes > 0 ? messageBytes : NO_PREFIX, NOTHING);
@@ -181,12 +181,13 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   }
 
   private Future<Void> send(WireBuffer message, Runnable progress) {
-    if (!stream.answered()) {
+    if (!stream.responseStarted()) {
       stream.writeHeaders(HEADERS, false);
     }
     int size = message.size();
     byte[] bytes = message.onlyChunk();
-    ByteBuf frame = bytes == null ? null : stream.tryWriteData(Codec.FRAME_HEADER_BYTES + size);
+    ByteBuf frame =
+        bytes == null ? null : stream.tryWriteData(GrpcFraming.FRAME_HEADER_BYTES + size);
     if (frame != null) {
       frame.writeByte(0).writeInt(size).writeBytes(bytes, 0, size);
       return Future.succeededFuture();
@@ -197,7 +198,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   private Future<Void> sendChunks(WireBuffer bytes, int prefixedSize, Runnable progress) {
     List<ByteBuffer> chunks = bytes.chunks();
     if (prefixedSize != NO_PREFIX) {
-      chunks.add(0, ByteBuffer.allocate(Codec.FRAME_HEADER_BYTES).putInt(1, prefixedSize));
+      chunks.add(0, ByteBuffer.allocate(GrpcFraming.FRAME_HEADER_BYTES).putInt(1, prefixedSize));
     }
     Promise<Void> written = Promise.promise();
     stream.writeData(chunks, false, new Delivery(written, progress));
@@ -223,12 +224,12 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
 
   @Override
   public Future<Void> end(@Nullable WireError error) {
-    if (!stream.answered() && error == EtcdError.TOO_MANY_REQUESTS) {
+    if (!stream.responseStarted() && error == EtcdError.TOO_MANY_REQUESTS) {
       stream.writeHeaders(OVERLOADED, true);
-    } else if (!stream.answered()) {
+    } else if (!stream.responseStarted()) {
       // Trailers-Only: a call that has sent nothing puts its status in the headers.
-      Ending ending = error == null ? Ending.OK : StatusMapper.of(error);
-      stream.writeHeaders(status(RESPONSE_FIELDS, ending), true);
+      Trailers trailers = error == null ? Trailers.OK : StatusMapper.of(error);
+      stream.writeHeaders(status(RESPONSE_FIELDS, trailers), true);
     } else {
       stream.writeHeaders(error == null ? OK : status(List.of(), StatusMapper.of(error)), true);
     }
@@ -236,17 +237,17 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   }
 
   /** Rejects a request without creating a call. */
-  static void refuse(ServerStream stream, BadHeaders reason) {
+  static void reject(ServerStream stream, BadHeaders reason) {
     List<String> fields =
         List.of(":status", String.valueOf(reason.httpStatus()), "content-type", CONTENT_TYPE);
     stream.writeHeaders(status(fields, StatusMapper.of(reason.error())), true);
   }
 
-  private static HeaderBlock status(List<String> before, Ending ending) {
+  private static HeaderBlock status(List<String> before, Trailers trailers) {
     List<String> fields = new ArrayList<>(before);
-    Collections.addAll(fields, "grpc-status", ending.status().toString());
-    if (!ending.message().isEmpty()) {
-      Collections.addAll(fields, "grpc-message", ending.message());
+    Collections.addAll(fields, "grpc-status", trailers.status().toString());
+    if (!trailers.message().isEmpty()) {
+      Collections.addAll(fields, "grpc-message", trailers.message());
     }
     return HeaderBlock.of(fields.toArray(String[]::new));
   }

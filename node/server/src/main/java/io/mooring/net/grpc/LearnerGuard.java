@@ -31,7 +31,7 @@ public final class LearnerGuard {
   }
 
   /** Returns the error with which to reject a unary call, or null. */
-  @Nullable WireError unary(String path, Object request) {
+  @Nullable WireError checkUnary(String path, Object request) {
     boolean served =
         !isLearner.getAsBoolean()
             || path.equals(STATUS)
@@ -40,7 +40,7 @@ public final class LearnerGuard {
   }
 
   /** Returns the error with which to reject a streaming call, or null. */
-  @Nullable WireError stream(String path) {
+  @Nullable WireError checkStream(String path) {
     boolean served = !isLearner.getAsBoolean() || path.equals(SNAPSHOT);
     return served ? null : EtcdError.LEARNER_UNSUPPORTED;
   }

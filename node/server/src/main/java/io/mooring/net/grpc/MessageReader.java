@@ -19,35 +19,35 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A message that arrives in one frame is delivered immediately. For a longer one, the reader
- * first needs a memory reservation from {@link LargeRequests}. Until that is granted it does not
- * consume the stream, so the client stops once the flow-control window is full. It then extends the
- * window to cover the whole message, which arrives as fast as the network allows.
+ * first needs a memory reservation from {@link LargeRequestQueue}. Until that is granted it does
+ * not consume the stream, so the client stops once the flow-control window is full. It then extends
+ * the window to cover the whole message, which arrives as fast as the network allows.
  *
  * <p>Confined to the client event loop.
  */
 final class MessageReader {
 
-  private static final int PREFIX_BYTES = Codec.FRAME_HEADER_BYTES;
+  private static final int PREFIX_BYTES = GrpcFraming.FRAME_HEADER_BYTES;
 
-  static final WireError LATE =
+  static final WireError ARRIVAL_TIMEOUT =
       new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: the request did not arrive in time");
 
   private static final WireError TRUNCATED = new TransportError(Code.INTERNAL, "unexpected EOF");
 
   private final ServerStream stream;
-  private final LargeRequests largeRequests;
+  private final LargeRequestQueue largeRequests;
   private final Loop loop;
   private final Receiver receiver;
 
   /** Data not yet delivered: an incomplete prefix, or everything received while paused. */
-  private @Nullable ByteBuf rest;
+  private @Nullable ByteBuf undelivered;
 
   /** The message being received, if it spans several frames. */
   private byte @Nullable [] body;
 
   private int bodyBytes;
   private boolean compressed;
-  private LargeRequests.@Nullable Share share;
+  private LargeRequestQueue.@Nullable Reservation reservation;
   private Loop.@Nullable Timer arrivalTimer;
 
   private boolean pausedByService;
@@ -69,13 +69,14 @@ final class MessageReader {
     void onOversized(long bytes);
 
     /** Ends the call because a message cannot be received. */
-    void onFault(WireError fault);
+    void onError(WireError fault);
 
     /** Called after the last message. */
     void onEnd();
   }
 
-  MessageReader(ServerStream stream, LargeRequests largeRequests, Loop loop, Receiver receiver) {
+  MessageReader(
+      ServerStream stream, LargeRequestQueue largeRequests, Loop loop, Receiver receiver) {
     this.stream = stream;
     this.largeRequests = largeRequests;
     this.loop = loop;
@@ -89,7 +90,7 @@ final class MessageReader {
    */
   void read(ByteBuf data, boolean last) {
     ended |= last;
-    ByteBuf kept = rest;
+    ByteBuf kept = undelivered;
     ByteBuf all = kept == null ? data : kept.discardSomeReadBytes().writeBytes(data);
     int bytes = all.readableBytes();
     reading = true;
@@ -103,9 +104,9 @@ final class MessageReader {
     reading = false;
     int leftBytes = stopped ? 0 : all.readableBytes();
     if (leftBytes == 0) {
-      rest = null;
+      undelivered = null;
     } else if (kept == null || leftBytes < kept.capacity() / 4) {
-      rest = Unpooled.buffer(leftBytes).writeBytes(all);
+      undelivered = Unpooled.buffer(leftBytes).writeBytes(all);
     }
     stream.consumed(bytes - leftBytes);
     if (ended && !blocked()) {
@@ -113,7 +114,7 @@ final class MessageReader {
       if (body == null) {
         receiver.onEnd();
       } else {
-        receiver.onFault(TRUNCATED);
+        receiver.onError(TRUNCATED);
       }
     }
   }
@@ -145,30 +146,30 @@ final class MessageReader {
     if (arrivalTimer != null) {
       arrivalTimer.cancel();
     }
-    endShare();
-    if (rest != null) {
+    releaseReservation();
+    if (undelivered != null) {
       resume();
     }
   }
 
   /** Returns whether the last message has a memory reservation. */
-  boolean hasShare() {
-    return share != null;
+  boolean hasReservation() {
+    return reservation != null;
   }
 
   /** Releases the last message's reservation, once that message has been handled. */
-  void endShare() {
-    if (share != null) {
-      if (!share.granted()) {
+  void releaseReservation() {
+    if (reservation != null) {
+      if (!reservation.granted()) {
         stream.connection().extendWindow(-2 * stream.connection().streamWindowBytes());
       }
-      share.close();
-      share = null;
+      reservation.close();
+      reservation = null;
     }
   }
 
   private boolean blocked() {
-    return pausedByService || (share != null && !share.granted());
+    return pausedByService || (reservation != null && !reservation.granted());
   }
 
   /** Reads a message prefix, and also the message if it is complete. */
@@ -181,14 +182,14 @@ final class MessageReader {
       receiver.onOversized(length);
     } else if (format > 1) {
       stop();
-      receiver.onFault(
+      receiver.onError(
           new TransportError(Code.INTERNAL, "grpc: received unexpected payload format " + format));
     } else if (length <= data.readableBytes()) {
       byte[] message = new byte[(int) length];
       data.readBytes(message);
       receiver.onMessage(message, compressed);
     } else {
-      requestShare((int) length);
+      requestReservation((int) length);
     }
   }
 
@@ -201,11 +202,11 @@ final class MessageReader {
     }
   }
 
-  private void requestShare(int length) {
-    share = largeRequests.request(length, loop, () -> granted(length));
-    if (share == null) {
-      receiver.onFault(LargeRequests.REFUSAL);
-    } else if (share.granted()) {
+  private void requestReservation(int length) {
+    reservation = largeRequests.request(length, loop, () -> onReservationGranted(length));
+    if (reservation == null) {
+      receiver.onError(LargeRequestQueue.REJECTION);
+    } else if (reservation.granted()) {
       beginBody(length);
     } else {
       // The unconsumed bytes occupy the connection's window, which other calls need.
@@ -213,7 +214,7 @@ final class MessageReader {
     }
   }
 
-  private void granted(int length) {
+  private void onReservationGranted(int length) {
     stream.connection().extendWindow(-2 * stream.connection().streamWindowBytes());
     beginBody(length);
     read(Unpooled.EMPTY_BUFFER, false);
@@ -226,7 +227,8 @@ final class MessageReader {
     stream.widenWindow(PREFIX_BYTES + length);
     arrivalTimer =
         loop.timer(
-            TimeUnit.SECONDS.toNanos(Limits.REQUEST_ARRIVAL_SECONDS), () -> receiver.onFault(LATE));
+            TimeUnit.SECONDS.toNanos(Limits.REQUEST_ARRIVAL_SECONDS),
+            () -> receiver.onError(ARRIVAL_TIMEOUT));
   }
 
   private void endBody(byte[] message) {

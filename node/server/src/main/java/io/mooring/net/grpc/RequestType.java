@@ -83,7 +83,7 @@ final class RequestType<Q extends Message> {
       int objects = scan.message(descriptor, 0);
       return new Size(scan.heapBytes, isTxn() ? objects : 0);
     } catch (IOException e) {
-      throw refusal(e, errorPrefix).exception();
+      throw decodeError(e, errorPrefix).exception();
     }
   }
 
@@ -101,7 +101,7 @@ final class RequestType<Q extends Message> {
       in.checkLastTagWas(0);
       return message;
     } catch (IOException e) {
-      throw refusal(e, errorPrefix).exception();
+      throw decodeError(e, errorPrefix).exception();
     }
   }
 
@@ -116,7 +116,7 @@ final class RequestType<Q extends Message> {
     return descriptor.equals(TxnRequest.getDescriptor());
   }
 
-  private TransportError refusal(IOException e, String errorPrefix) {
+  private TransportError decodeError(IOException e, String errorPrefix) {
     String text = String.valueOf(e.getMessage());
     if (text.contains(TOO_DEEP)) {
       return new TransportError(

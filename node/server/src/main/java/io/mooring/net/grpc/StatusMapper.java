@@ -40,16 +40,16 @@ public final class StatusMapper {
    *
    * @param message the error text, percent-encoded as the header requires; empty if there is none
    */
-  public record Ending(GrpcStatus status, String message) {
-    public static final Ending OK = new Ending(GrpcStatus.OK, "");
+  public record Trailers(GrpcStatus status, String message) {
+    public static final Trailers OK = new Trailers(GrpcStatus.OK, "");
   }
 
   /** Returns the trailers for an error. */
-  public static Ending of(WireError error) {
+  public static Trailers of(WireError error) {
     String text = error.text();
     String shown =
         text.length() > MAX_TEXT_CHARS ? text.substring(0, MAX_TEXT_CHARS) + "..." : text;
-    return new Ending(GrpcStatus.valueOf(error.code().number()), percentEncode(shown));
+    return new Trailers(GrpcStatus.valueOf(error.code().number()), percentEncode(shown));
   }
 
   /**
@@ -60,8 +60,8 @@ public final class StatusMapper {
    * @param path the RPC's path, for the server log
    */
   public static WireError errorOf(Throwable cause, String path) {
-    if (cause instanceof EtcdException refusal) {
-      return refusal.error();
+    if (cause instanceof EtcdException rejection) {
+      return rejection.error();
     }
     if (cause instanceof EngineException fault && fault.kind() == EngineException.Kind.CLOSED) {
       return ENGINE_CLOSED;

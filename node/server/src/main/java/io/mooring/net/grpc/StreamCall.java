@@ -21,7 +21,7 @@ final class StreamCall<Q extends Message> extends Call<Q> implements ReplyStream
   private @Nullable RequestHandler<Q> requests;
 
   /** Whether the call has been passed to its service. */
-  private boolean begun;
+  private boolean dispatched;
 
   /** Whether the service has paused requests, and so may still be using the last one. */
   private boolean paused;
@@ -29,28 +29,28 @@ final class StreamCall<Q extends Message> extends Call<Q> implements ReplyStream
   /**
    * Creates the call.
    *
-   * @param refusal the error with which to reject the call because of its metadata, or null
+   * @param rejection the error with which to reject the call because of its metadata, or null
    */
   StreamCall(
       CallDispatcher calls,
       GrpcRoutes.Route<Q> route,
       CallTransport transport,
       CallContext context,
-      @Nullable WireError refusal) {
-    super(calls, route, transport, context, refusal);
+      @Nullable WireError rejection) {
+    super(calls, route, transport, context, rejection);
   }
 
   /** Passes a bidirectional call to its service. Other calls first wait for their request. */
   @Override
   void onStart() {
-    WireError error = calls().learnerGuard().stream(route().method().path());
+    WireError error = calls().learnerGuard().checkStream(route().method().path());
     if (error == null) {
-      error = refusal();
+      error = rejection();
     }
     if (error != null) {
       fail(error);
     } else if (route().bidi() != null) {
-      begun = true;
+      dispatched = true;
       requests = route().bidi().open(context(), this);
     }
   }
@@ -62,15 +62,15 @@ final class StreamCall<Q extends Message> extends Call<Q> implements ReplyStream
       if (!paused) {
         releaseRequests();
       }
-    } else if (!begun && route().serverStream() != null) {
-      begun = true;
+    } else if (!dispatched && route().serverStream() != null) {
+      dispatched = true;
       route().serverStream().call(context(), message, this);
     }
   }
 
   @Override
   void onRequestEnd() {
-    if (!begun) {
+    if (!dispatched) {
       finish(new TransportError(Code.INTERNAL, "unexpected EOF"));
     } else if (requests != null) {
       requests.onHalfClose();
@@ -108,8 +108,8 @@ final class StreamCall<Q extends Message> extends Call<Q> implements ReplyStream
   }
 
   @Override
-  public boolean takesParts() {
-    return transport().writesParts();
+  public boolean supportsParts() {
+    return transport().supportsParts();
   }
 
   @Override
@@ -152,7 +152,7 @@ final class StreamCall<Q extends Message> extends Call<Q> implements ReplyStream
 
   @Override
   public void fail(Throwable cause) {
-    finishAfter(cause);
+    finishWithFailure(cause);
   }
 
   @Override

@@ -28,8 +28,8 @@ final class UnaryCall<Q extends Message> extends Call<Q> {
   /**
    * Creates the call.
    *
-   * @param refusal the error with which to reject the call because of its metadata, or null. As in
-   *     etcd, the message is decoded first, so the client gets this error only if the message is
+   * @param rejection the error with which to reject the call because of its metadata, or null. As
+   *     in etcd, the message is decoded first, so the client gets this error only if the message is
    *     valid
    */
   UnaryCall(
@@ -37,8 +37,8 @@ final class UnaryCall<Q extends Message> extends Call<Q> {
       GrpcRoutes.Route<Q> route,
       CallTransport transport,
       CallContext context,
-      @Nullable WireError refusal) {
-    super(calls, route, transport, context, refusal);
+      @Nullable WireError rejection) {
+    super(calls, route, transport, context, rejection);
     this.method = Check.present(route.unary(), "route without a unary method");
   }
 
@@ -51,9 +51,9 @@ final class UnaryCall<Q extends Message> extends Call<Q> {
       return;
     }
     received = true;
-    WireError error = calls().learnerGuard().unary(route().method().path(), message);
+    WireError error = calls().learnerGuard().checkUnary(route().method().path(), message);
     if (error == null) {
-      error = refusal();
+      error = rejection();
     }
     if (error != null) {
       finish(error);
@@ -70,7 +70,7 @@ final class UnaryCall<Q extends Message> extends Call<Q> {
     if (result.succeeded()) {
       finish(result.result());
     } else {
-      finishAfter(result.cause());
+      finishWithFailure(result.cause());
     }
   }
 

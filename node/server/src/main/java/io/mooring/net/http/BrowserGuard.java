@@ -47,13 +47,13 @@ public final class BrowserGuard implements Handler<RoutingContext> {
 
   /**
    * A header that the console sends. A cross-origin page cannot send it, because the browser would
-   * first make a preflight request and {@link #allowPages} never permits this header. It therefore
-   * proves that a request is same-origin, even behind a proxy that rewrites {@code Host}.
+   * first make a preflight request and {@link #addCorsHeaders} never permits this header. It
+   * therefore proves that a request is same-origin, even behind a proxy that rewrites {@code Host}.
    */
   public static final String CONSOLE_HEADER = "Mooring-Console";
 
   /** The routing context key that marks a cross-site request. */
-  private static final String OTHER_SITE = "other-site";
+  private static final String CROSS_SITE = "other-site";
 
   /** IP addresses and localhost, which no website can point at a server of its choice. */
   private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|.*:.*|localhost");
@@ -68,7 +68,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
    * @param hosts allowed host names without ports, or {@code *} for all
    */
   public BrowserGuard(Set<String> origins, Set<String> hosts) {
-    this.origins = origins.stream().map(BrowserGuard::normal).collect(Collectors.toSet());
+    this.origins = origins.stream().map(BrowserGuard::normalizeOrigin).collect(Collectors.toSet());
     this.hosts = hosts;
   }
 
@@ -77,26 +77,27 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     HttpServerRequest request = context.request();
     String host = hostName(request.authority());
     if (!request.isSSL() && !hosts.contains(ANY) && !hosts.contains(host)) {
-      refuseHost(request, host);
+      rejectHost(request, host);
       return;
     }
     String origin = request.getHeader(HttpHeaders.ORIGIN);
-    boolean allowed = origins.contains(ANY) || (origin != null && origins.contains(normal(origin)));
+    boolean allowed =
+        origins.contains(ANY) || (origin != null && origins.contains(normalizeOrigin(origin)));
     if (allowed) {
-      allowPages(request.response(), origins.contains(ANY) ? ANY : String.valueOf(origin));
+      addCorsHeaders(request.response(), origins.contains(ANY) ? ANY : String.valueOf(origin));
     }
-    boolean otherSite = isOtherSite(request);
-    if (otherSite) {
-      context.put(OTHER_SITE, true);
+    boolean crossSite = detectCrossSite(request);
+    if (crossSite) {
+      context.put(CROSS_SITE, true);
     }
     if (request.getHeader(HttpHeaders.UPGRADE) != null
-        && (otherSite || !isTrustedWithCookies(origin, request))) {
+        && (crossSite || !isTrustedWithCookies(origin, request))) {
       request.headers().remove(HttpHeaders.COOKIE);
     }
     if (request.method().equals(HttpMethod.OPTIONS)) {
       request.response().end();
-    } else if (!allowed && mayChange(request) && otherSite) {
-      refuseOrigin(request, String.valueOf(origin));
+    } else if (!allowed && mayChangeState(request) && crossSite) {
+      rejectOrigin(request, String.valueOf(origin));
     } else {
       context.next();
     }
@@ -111,7 +112,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   private static boolean isTrustedWithCookies(@Nullable String origin, HttpServerRequest request) {
     boolean secure =
         request.isSSL() || "https".equalsIgnoreCase(request.getHeader("X-Forwarded-Proto"));
-    return origin != null && (!secure || normal(origin).startsWith("https:"));
+    return origin != null && (!secure || normalizeOrigin(origin).startsWith("https:"));
   }
 
   /** Returns the host, without the brackets around an IPv6 address. */
@@ -121,7 +122,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   }
 
   /** Adds the CORS headers that let an origin's pages send requests and read the responses. */
-  private static void allowPages(HttpServerResponse response, String origin) {
+  private static void addCorsHeaders(HttpServerResponse response, String origin) {
     response
         .putHeader("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE")
         .putHeader("Access-Control-Allow-Origin", origin)
@@ -135,18 +136,18 @@ public final class BrowserGuard implements Handler<RoutingContext> {
    * Returns whether a request may change state. A WebSocket opens with GET but can then do
    * anything.
    */
-  private static boolean mayChange(HttpServerRequest request) {
+  private static boolean mayChangeState(HttpServerRequest request) {
     HttpMethod method = request.method();
     boolean reads = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
     return !reads || request.getHeader(HttpHeaders.UPGRADE) != null;
   }
 
   /** Returns whether the guard has marked the request as cross-site. */
-  public static boolean isFromOtherSite(RoutingContext context) {
-    return context.get(OTHER_SITE, false);
+  public static boolean isCrossSite(RoutingContext context) {
+    return context.get(CROSS_SITE, false);
   }
 
-  private boolean isOtherSite(HttpServerRequest request) {
+  private boolean detectCrossSite(HttpServerRequest request) {
     // Browsers send this header only to HTTPS and localhost. It is accurate even behind a proxy
     // that rewrites the host name.
     String site = request.getHeader("Sec-Fetch-Site");
@@ -155,12 +156,12 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     }
     String origin = request.getHeader(HttpHeaders.ORIGIN);
     if (origin == null
-        || (request.getHeader(CONSOLE_HEADER) != null && isOwnName(origin, request))) {
+        || (request.getHeader(CONSOLE_HEADER) != null && isOwnHost(origin, request))) {
       return false;
     }
     HostAndPort here = request.authority();
     String scheme = origin.substring(0, Math.max(0, origin.indexOf("://")));
-    return here == null || !normal(scheme + "://" + here).equals(normal(origin));
+    return here == null || !normalizeOrigin(scheme + "://" + here).equals(normalizeOrigin(origin));
   }
 
   /**
@@ -168,7 +169,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
    * proxy can also send {@link #CONSOLE_HEADER}. If the proxy rewrites {@code Host}, the host check
    * never sees that name, so it must be in the whitelist.
    */
-  private boolean isOwnName(String origin, HttpServerRequest request) {
+  private boolean isOwnHost(String origin, HttpServerRequest request) {
     int start = origin.indexOf("://");
     HostAndPort page =
         start < 0 ? null : HostAndPort.parseAuthority(origin.substring(start + 3), -1);
@@ -182,14 +183,14 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   }
 
   /** Returns the origin in lowercase, without its scheme's default port. */
-  private static String normal(String origin) {
+  private static String normalizeOrigin(String origin) {
     String lower = origin.toLowerCase(Locale.ROOT);
     String port = lower.startsWith("https:") ? ":443" : ":80";
     return lower.endsWith(port) ? lower.substring(0, lower.length() - port.length()) : lower;
   }
 
-  private void refuseHost(HttpServerRequest request, String host) {
-    LOG.warn("rejected a request for host {}; see --host-whitelist", Secrets.plainPart(host));
+  private void rejectHost(HttpServerRequest request, String host) {
+    LOG.warn("rejected a request for host {}; see --host-whitelist", Secrets.safePrefix(host));
     request
         .response()
         .setStatusCode(421)
@@ -202,11 +203,11 @@ public final class BrowserGuard implements Handler<RoutingContext> {
             Add the name to --host-whitelist, or use TLS. The check protects against web sites that
             point their own name to this server (DNS rebinding, CVE-2018-5702).
             """
-                .formatted(Secrets.plainPart(host)));
+                .formatted(Secrets.safePrefix(host)));
   }
 
-  private void refuseOrigin(HttpServerRequest request, String origin) {
-    LOG.warn("rejected a cross-origin request from {}; see --cors", Secrets.plainPart(origin));
+  private void rejectOrigin(HttpServerRequest request, String origin) {
+    LOG.warn("rejected a cross-origin request from {}; see --cors", Secrets.safePrefix(origin));
     request
         .response()
         .setStatusCode(403)
@@ -217,7 +218,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
                 .put(
                     "message",
                     "mooring: cross-origin requests from "
-                        + Secrets.plainPart(origin)
+                        + Secrets.safePrefix(origin)
                         + " are not allowed; see --cors. If this is a proxy's address, make the"
                         + " proxy forward the Host header with its port, or add its name to"
                         + " --host-whitelist")

@@ -8,11 +8,11 @@ import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.base.OpenFiles;
 import io.mooring.base.Resources;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.ClientShares;
 import io.mooring.eventloop.ClientShares.Margin;
 import io.mooring.eventloop.ClientShares.Resource;
-import io.mooring.eventloop.Holder;
-import io.mooring.net.grpc.Holders;
+import io.mooring.net.grpc.ClientIdentities;
 import io.mooring.net.http2.ServerConnection;
 import io.mooring.net.vertx.NettyChannel;
 import io.netty.channel.Channel;
@@ -79,7 +79,7 @@ public final class ClientConnections {
   /** All of the member's listening sockets, including those for peers and metrics. */
   private final ChannelGroup listeners = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
 
-  private final Map<Reason, LongAdder> ended = new EnumMap<>(Reason.class);
+  private final Map<Reason, LongAdder> recordClose = new EnumMap<>(Reason.class);
 
   private volatile int maxConnections;
   private volatile long maxDescriptors = Long.MAX_VALUE;
@@ -145,7 +145,7 @@ public final class ClientConnections {
     this.settings = settings;
     this.maxConnections = settings.maxConnections();
     for (Reason reason : Reason.values()) {
-      ended.put(reason, new LongAdder());
+      recordClose.put(reason, new LongAdder());
     }
   }
 
@@ -161,7 +161,7 @@ public final class ClientConnections {
    * @param reservedFiles the files that the member's components may open, in addition to {@link
    *     Limits#RESERVED_FILES}
    */
-  public void limitFiles(long reservedFiles) {
+  public void applyOpenFileLimit(long reservedFiles) {
     long ownFiles = OpenFiles.inUse() + Limits.RESERVED_FILES + reservedFiles;
     long leftFiles = Math.max(1, OpenFiles.LIMIT - ownFiles);
     maxDescriptors = leftFiles + SPARE_CONNECTIONS;
@@ -179,12 +179,12 @@ public final class ClientConnections {
    * Sets the shares against which connections and calls are counted. Called before the client ports
    * are bound.
    */
-  public void countIn(ClientShares ofMember) {
+  public void setShares(ClientShares ofMember) {
     shares = ofMember;
   }
 
   /** Starts counting and limiting connections to these ports. */
-  public void guard(List<Integer> clientPorts) {
+  public void setClientPorts(List<Integer> clientPorts) {
     ports = Set.copyOf(clientPorts);
   }
 
@@ -200,7 +200,7 @@ public final class ClientConnections {
     listening = value;
   }
 
-  void bound(Channel listener) {
+  void addListener(Channel listener) {
     listeners.add(listener);
   }
 
@@ -229,22 +229,22 @@ public final class ClientConnections {
 
   /** Reserves memory for a call. Returns false if no more is available to its client. */
   boolean tryAcquireStream(Channel channel, Margin margin) {
-    Holder holder = Holders.of(channel);
+    ClientIdentity holder = ClientIdentities.of(channel);
     if (holder.tryAcquire(shares.ledger().account(MemoryUse.CALLS), STREAM_BYTES, margin)) {
       return true;
     }
-    holder.refused(BackPressure.Reason.CALLS);
+    holder.recordRejection(BackPressure.Reason.CALLS);
     return false;
   }
 
   void releaseStreams(Channel channel, int count) {
     MemoryAccount memory = shares.ledger().account(MemoryUse.CALLS);
-    Holders.of(channel).release(memory, (long) count * STREAM_BYTES);
+    ClientIdentities.of(channel).release(memory, (long) count * STREAM_BYTES);
   }
 
   /** Passes each reason, and the number of connections closed for it, to the visitor. */
   public void forEachReason(BiConsumer<Reason, Long> visitor) {
-    ended.forEach((reason, count) -> visitor.accept(reason, count.sum()));
+    recordClose.forEach((reason, count) -> visitor.accept(reason, count.sum()));
   }
 
   /**
@@ -254,21 +254,21 @@ public final class ClientConnections {
    * @return false if the connection was closed
    */
   boolean admit(Channel accepted) {
-    if (!isOfClient(accepted)) {
+    if (!isClientConnection(accepted)) {
       return true;
     }
-    Holder holder =
+    ClientIdentity holder =
         accepted.remoteAddress() instanceof InetSocketAddress from
             ? shares.connect(NetUtil.toAddressString(from.getAddress()), from.getPort())
             : shares.connect("", 0);
     MemoryAccount memory = shares.ledger().account(MemoryUse.CONNECTIONS);
     if (!tryAcquire(holder, memory)) {
-      holder.refused(BackPressure.Reason.CONNECTIONS);
-      ended(Reason.TOO_MANY, accepted);
+      holder.recordRejection(BackPressure.Reason.CONNECTIONS);
+      recordClose(Reason.TOO_MANY, accepted);
       accepted.unsafe().closeForcibly();
       return false;
     }
-    Holders.attach(accepted, holder);
+    ClientIdentities.attach(accepted, holder);
     open.incrementAndGet();
     channels.add(accepted);
     accepted
@@ -285,12 +285,12 @@ public final class ClientConnections {
   }
 
   /** Returns whether the connection was accepted by a client listener. */
-  boolean isOfClient(Channel accepted) {
+  boolean isClientConnection(Channel accepted) {
     return ports.contains(portOf(accepted.parent().localAddress()));
   }
 
   /** Acquires both a connection slot and memory, or neither. */
-  private boolean tryAcquire(Holder holder, MemoryAccount memory) {
+  private boolean tryAcquire(ClientIdentity holder, MemoryAccount memory) {
     if (open.get() >= maxDescriptors || !holder.tryAcquire(Resource.CONNECTIONS)) {
       return false;
     }
@@ -346,8 +346,8 @@ public final class ClientConnections {
   }
 
   /** Counts a connection that the server is closing. Logs a warning if the client is at fault. */
-  void ended(Reason reason, Channel channel) {
-    Check.present(ended.get(reason), "a reason without a count").increment();
+  void recordClose(Reason reason, Channel channel) {
+    Check.present(recordClose.get(reason), "a reason without a count").increment();
     LOG.atLevel(reason.abuse ? Level.WARN : Level.DEBUG)
         .log("closing connection from {}: {}", channel.remoteAddress(), reason.text);
   }
@@ -383,7 +383,7 @@ public final class ClientConnections {
 
     @Override
     void expired(ChannelHandlerContext context) {
-      ended(Reason.NO_REQUEST, context.channel());
+      recordClose(Reason.NO_REQUEST, context.channel());
       ClientConnections.close(context.channel());
     }
   }

@@ -2,7 +2,7 @@ package io.mooring.net.http;
 
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
-import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsSupport;
 import io.mooring.net.vertx.WebSocketFragmenter;
 import io.vertx.core.http.Http2Settings;
 import io.vertx.core.http.HttpServerOptions;
@@ -27,7 +27,7 @@ public record ClientListener(
     Traffic traffic,
     int maxConcurrentStreams,
     int streamWindowBytes,
-    @Nullable Tls tls,
+    @Nullable TlsSupport tls,
     boolean alsoPlain,
     String dialect) {
 

@@ -66,7 +66,7 @@ final class ClientVerticle extends VerticleBase {
    * to other connections, timers and responses. Netty's default of 16 can deliver thousands of
    * calls per iteration, and a lease renewal needs several iterations.
    */
-  private static final int READS_PER_TURN = 1;
+  private static final int READS_PER_ITERATION = 1;
 
   private final List<ClientListener> listeners;
   private final ClientConnections connections;
@@ -128,7 +128,7 @@ final class ClientVerticle extends VerticleBase {
     channel
         .config()
         .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
-        .maxMessagesPerRead(READS_PER_TURN);
+        .maxMessagesPerRead(READS_PER_ITERATION);
     Http2ConnectionHandler backend = NettyChannel.http2(connection);
     if (backend != null) {
       takeOver(channel, backend, listener, handlers.grpc(), CertificateUser.of(connection));

@@ -65,14 +65,14 @@ public final class ConnectionAcceptor {
   }
 
   /** Wraps a transport so that each accepted connection is checked before it is served. */
-  public Transport over(Transport transport) {
+  public Transport wrap(Transport transport) {
     return AcceptingTransport.over(transport, new AcceptHandler());
   }
 
   /**
    * Accepts TLS in addition to plaintext on an address. Must be called before the address is bound.
    */
-  public void offer(OptionalTls tls) {
+  public void addOptionalTlsAddress(OptionalTls tls) {
     optional.add(tls);
   }
 
@@ -82,7 +82,8 @@ public final class ConnectionAcceptor {
   }
 
   private void handshakeStarted(Channel connection, SslHandler tls) {
-    HandshakeLimit limit = connections.isOfClient(connection) ? clientHandshakes : otherHandshakes;
+    HandshakeLimit limit =
+        connections.isClientConnection(connection) ? clientHandshakes : otherHandshakes;
     limit.started(connection, tls);
   }
 
@@ -97,7 +98,7 @@ public final class ConnectionAcceptor {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-      connections.bound(context.channel());
+      connections.addListener(context.channel());
       context.fireChannelActive();
     }
 
@@ -152,7 +153,7 @@ public final class ConnectionAcceptor {
      */
     private boolean addOptionalTls(ChannelHandlerContext context) {
       for (OptionalTls offered : optional) {
-        if (offered.isFor(context.channel().parent())) {
+        if (offered.matchesListener(context.channel().parent())) {
           SslHandler tls = offered.handler(context.channel());
           context.pipeline().addAfter(context.name(), null, tls);
           handshakeStarted(context.channel(), tls);

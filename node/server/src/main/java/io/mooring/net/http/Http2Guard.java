@@ -69,7 +69,7 @@ final class Http2Guard implements ConnectionGuard {
     this.limitsPings = limitsPings;
     long configuredNs = connections.settings().minPingNs();
     this.minPingNs = configuredNs > 0 ? configuredNs : DEFAULT_MIN_PING_NS;
-    channel.closeFuture().addListener(closed -> returnStreams(0));
+    channel.closeFuture().addListener(closed -> releaseReservations(0));
   }
 
   /** Detects when an event occurs more often than allowed. */
@@ -109,7 +109,7 @@ final class Http2Guard implements ConnectionGuard {
 
   private void count(Rate rate, Reason reason, String text) throws Http2Exception {
     if (rate.exceeded()) {
-      throw end(reason, text);
+      throw connectionError(reason, text);
     }
   }
 
@@ -128,12 +128,12 @@ final class Http2Guard implements ConnectionGuard {
     pinged = true;
     lastPingNs = nowNs;
     if (excessPings > TOLERATED_PINGS) {
-      throw end(Reason.PINGS, "too_many_pings");
+      throw connectionError(Reason.PINGS, "too_many_pings");
     }
   }
 
-  private Http2Exception end(Reason reason, String text) {
-    connections.ended(reason, channel);
+  private Http2Exception connectionError(Reason reason, String text) {
+    connections.recordClose(reason, channel);
     return Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, text);
   }
 
@@ -155,10 +155,10 @@ final class Http2Guard implements ConnectionGuard {
   @Override
   public void streamClosed(int openStreams) {
     streams = openStreams;
-    planTrim();
+    scheduleTrim();
   }
 
-  private void planTrim() {
+  private void scheduleTrim() {
     if (!trimming && 2 * (streams + 1) < reservedStreams) {
       trimming = true;
       peakStreams = streams;
@@ -172,11 +172,11 @@ final class Http2Guard implements ConnectionGuard {
    */
   private void trim() {
     trimming = false;
-    returnStreams(peakStreams + 1);
-    planTrim();
+    releaseReservations(peakStreams + 1);
+    scheduleTrim();
   }
 
-  private void returnStreams(int kept) {
+  private void releaseReservations(int kept) {
     if (reservedStreams > kept) {
       connections.releaseStreams(channel, reservedStreams - kept);
       reservedStreams = kept;

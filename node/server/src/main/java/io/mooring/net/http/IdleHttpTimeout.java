@@ -23,7 +23,7 @@ final class IdleHttpTimeout extends ConnectionTimer {
   private final ClientConnections connections;
 
   /** The number of requests without a complete response. */
-  private int unanswered;
+  private int outstandingRequests;
 
   private long limitNs = TimeUnit.SECONDS.toNanos(Limits.FIRST_REQUEST_SECONDS);
   private long idleSinceNs;
@@ -40,11 +40,11 @@ final class IdleHttpTimeout extends ConnectionTimer {
 
   @Override
   void expired(ChannelHandlerContext context) {
-    long leftNs = unanswered > 0 ? limitNs : limitNs - (nowNs(context) - idleSinceNs);
+    long leftNs = outstandingRequests > 0 ? limitNs : limitNs - (nowNs(context) - idleSinceNs);
     if (leftNs > 0) {
       schedule(context, leftNs);
     } else {
-      connections.ended(Reason.IDLE, context.channel());
+      connections.recordClose(Reason.IDLE, context.channel());
       ClientConnections.close(context.channel());
     }
   }
@@ -52,7 +52,7 @@ final class IdleHttpTimeout extends ConnectionTimer {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (message instanceof HttpRequest) {
-      unanswered++;
+      outstandingRequests++;
       limitNs = TimeUnit.SECONDS.toNanos(Limits.IDLE_HTTP_SECONDS);
     }
     context.fireChannelRead(message);
@@ -62,7 +62,7 @@ final class IdleHttpTimeout extends ConnectionTimer {
   @SuppressWarnings("FutureReturnValueIgnored") // The returned future is the promise.
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
     if (message instanceof LastHttpContent && !isInterim(message)) {
-      unanswered--;
+      outstandingRequests--;
       idleSinceNs = nowNs(context);
     }
     context.write(message, promise);

@@ -46,7 +46,7 @@ final class Keepalive extends ConnectionTimer {
   @Override
   void expired(ChannelHandlerContext context) {
     if (pinged) {
-      connections.ended(Reason.VANISHED, context.channel());
+      connections.recordClose(Reason.VANISHED, context.channel());
       ClientConnections.close(context.channel());
       return;
     }

@@ -1,6 +1,6 @@
 package io.mooring.net.http;
 
-import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsSupport;
 import io.netty.channel.Channel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.ssl.SslHandler;
@@ -17,10 +17,10 @@ import java.net.UnixDomainSocketAddress;
 public final class OptionalTls {
 
   private final SocketAddress address;
-  private final Tls tls;
+  private final TlsSupport tls;
 
   /** Uses the same keys, CAs and rules as on TLS-only addresses. */
-  public OptionalTls(SocketAddress address, Tls tls) {
+  public OptionalTls(SocketAddress address, TlsSupport tls) {
     this.tls = tls;
     this.address =
         address.isDomainSocket()
@@ -30,7 +30,7 @@ public final class OptionalTls {
   }
 
   /** Returns whether a listening channel is bound to this address. */
-  boolean isFor(Channel listener) {
+  boolean matchesListener(Channel listener) {
     java.net.SocketAddress bound = listener.localAddress();
     if (bound instanceof InetSocketAddress inet) {
       if (address.isDomainSocket() || inet.getPort() != address.port()) {

@@ -2,8 +2,8 @@ package io.mooring.net.http;
 
 import io.mooring.base.MemberInfo;
 import io.mooring.diagnostics.DebugVariables;
-import io.mooring.diagnostics.Probes;
-import io.mooring.diagnostics.Probes.Check;
+import io.mooring.diagnostics.HealthProbes;
+import io.mooring.diagnostics.HealthProbes.Check;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
@@ -30,7 +30,7 @@ public final class StatusPages {
   static final String DEBUG_VARS = "/debug/vars";
 
   private final MemberInfo member;
-  private final Probes probes;
+  private final HealthProbes probes;
   private final MetricsPage metrics;
   private final DebugVariables variables;
 
@@ -50,7 +50,7 @@ public final class StatusPages {
   public record Page(String contentType, Buffer body) {}
 
   public StatusPages(
-      MemberInfo member, Probes probes, MetricsPage metrics, DebugVariables variables) {
+      MemberInfo member, HealthProbes probes, MetricsPage metrics, DebugVariables variables) {
     this.member = member;
     this.probes = probes;
     this.metrics = metrics;
@@ -78,8 +78,8 @@ public final class StatusPages {
     get(router, "/", context -> rootPage(context, root));
     get(router, "/health", this::health);
     get(router, "/metrics", this::metrics);
-    probe(router, "/livez", false, Probes.LIVE);
-    probe(router, "/readyz", true, Probes.READY);
+    probe(router, "/livez", false, HealthProbes.LIVE);
+    probe(router, "/readyz", true, HealthProbes.READY);
   }
 
   static void notFound(RoutingContext context) {
@@ -153,7 +153,7 @@ public final class StatusPages {
     // This check is listed only when it fails, so that a ready member's output matches etcd's.
     if (readiness && !probes.listening()) {
       failed = true;
-      lines.append("[-]client_listeners failed: ").append(Probes.NOT_LISTENING).append('\n');
+      lines.append("[-]client_listeners failed: ").append(HealthProbes.NOT_LISTENING).append('\n');
     }
     if (failed) {
       respond(context, 503, TEXT, lines + "\n"); // Go appends a newline to every error.

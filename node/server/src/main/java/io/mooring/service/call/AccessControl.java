@@ -78,7 +78,7 @@ public final class AccessControl {
    */
   public Future<View> authorize(CallContext context, View view, Supplier<Access> access) {
     return view.auth().enabled()
-        ? callerWith(context, view, access.get()).map(caller -> view)
+        ? authenticateAndAuthorize(context, view, access.get()).map(caller -> view)
         : Future.succeededFuture(view);
   }
 
@@ -87,7 +87,7 @@ public final class AccessControl {
    *
    * @return the user; fails if the call has none, or if the user lacks permission
    */
-  public Future<Caller> callerWith(CallContext context, View view, Access access) {
+  public Future<Caller> authenticateAndAuthorize(CallContext context, View view, Access access) {
     return authenticate(context).compose(caller -> require(view, caller, access));
   }
 
@@ -97,7 +97,7 @@ public final class AccessControl {
    *
    * @return the view that was checked; fails if the user may not renew the lease
    */
-  public Future<View> renewing(CallContext context, long leaseId) {
+  public Future<View> authorizeRenewal(CallContext context, long leaseId) {
     View view = consensus.view();
     return view.auth().enabled()
         ? authenticate(context).compose(caller -> requireRenewal(view, caller, leaseId)).map(view)
@@ -119,10 +119,10 @@ public final class AccessControl {
   private Future<Caller> require(View view, Caller caller, Access access) {
     return check(view, caller, access)
         .compose(
-            refusal ->
-                refusal == null
+            rejection ->
+                rejection == null
                     ? Future.succeededFuture(caller)
-                    : Future.failedFuture(refusal.exception()));
+                    : Future.failedFuture(rejection.exception()));
   }
 
   private Future<@Nullable WireError> check(View view, Caller caller, Access access) {
@@ -130,7 +130,7 @@ public final class AccessControl {
     if (leaseCount == 0 || Authorizer.isRoot(view.auth(), caller)) {
       return Future.succeededFuture(Authorizer.check(view.auth(), caller, access));
     }
-    Function<Authorizer.LeaseKeys, @Nullable WireError> check =
+    Function<Authorizer.AttachedKeys, @Nullable WireError> check =
         keys -> Authorizer.check(view.auth(), caller, access, keys);
     return leaseCount == 1 ? leases.withKeys(view, check) : leases.withManyKeys(view, check);
   }
@@ -156,7 +156,7 @@ public final class AccessControl {
       return ANONYMOUS;
     }
     Future<Caller> verified = verify(context, view);
-    Origin origin = context.origin();
+    CallOrigin origin = context.origin();
     // Requests that the member makes on a call's behalf have other credentials, such as root's.
     return origin == null || origin.credentials() != credentials
         ? verified
@@ -176,7 +176,7 @@ public final class AccessControl {
           ? Future.succeededFuture(caller)
           : tokens
               .verifyNew(context.loop(), context.deadlineNs(), token, view)
-              .compose(AccessControl::valid);
+              .compose(AccessControl::requireValidToken);
     }
     if (credentials.password() != null) {
       return credentials.password().check(context.loop(), context.deadlineNs());
@@ -185,7 +185,7 @@ public final class AccessControl {
     return name == null ? ANONYMOUS : Future.succeededFuture(new Caller(name, auth.revision()));
   }
 
-  private static Future<Caller> valid(@Nullable Caller caller) {
+  private static Future<Caller> requireValidToken(@Nullable Caller caller) {
     return caller == null
         ? Future.failedFuture(EtcdError.INVALID_TOKEN.exception())
         : Future.succeededFuture(caller);

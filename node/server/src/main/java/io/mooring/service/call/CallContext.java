@@ -1,7 +1,7 @@
 package io.mooring.service.call;
 
-import io.mooring.admission.Reserve;
-import io.mooring.eventloop.Holder;
+import io.mooring.admission.NoSpaceBypass;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +16,7 @@ public sealed class CallContext {
   private final Credentials credentials;
   private final boolean requireLeader;
   private volatile boolean abandoned;
-  private @Nullable Origin origin;
+  private @Nullable CallOrigin origin;
   private boolean healthCheck;
 
   /** Creates the context for a new call. */
@@ -56,17 +56,17 @@ public sealed class CallContext {
   }
 
   /** Returns the client call that caused this request, or null for the member's own work. */
-  public final @Nullable Origin origin() {
+  public final @Nullable CallOrigin origin() {
     return origin;
   }
 
   /** Returns the client that is charged for the request's resources. */
-  public final Holder holder() {
-    return origin == null ? Holder.MEMBER : origin.holder();
+  public final ClientIdentity holder() {
+    return origin == null ? ClientIdentity.MEMBER : origin.holder();
   }
 
   /** Sets the {@link #origin}. Called before the context is passed to a service. */
-  public final void setOrigin(Origin call) {
+  public final void setOrigin(CallOrigin call) {
     origin = call;
   }
 
@@ -117,30 +117,30 @@ public sealed class CallContext {
    * Returns the claim that this call's writes have on the reserve of a full store. An ordinary
    * client call has none.
    */
-  public Reserve.Claim reserveClaim() {
-    return Reserve.Claim.NONE;
+  public NoSpaceBypass.Claim reserveClaim() {
+    return NoSpaceBypass.Claim.NONE;
   }
 
   /** Returns a copy of this context with the given claim on the reserve. */
-  public final CallContext onReserve(Reserve.Claim claim) {
-    CallContext claiming = new OnReserve(this, claim);
+  public final CallContext withReserveClaim(NoSpaceBypass.Claim claim) {
+    CallContext claiming = new WithReserveClaim(this, claim);
     claiming.origin = origin;
     claiming.healthCheck = healthCheck;
     return claiming;
   }
 
-  private static final class OnReserve extends CallContext {
+  private static final class WithReserveClaim extends CallContext {
     private final CallContext call;
-    private final Reserve.Claim claim;
+    private final NoSpaceBypass.Claim claim;
 
-    OnReserve(CallContext call, Reserve.Claim claim) {
+    WithReserveClaim(CallContext call, NoSpaceBypass.Claim claim) {
       super(call.loop, call.deadlineNs, call.credentials, call.requireLeader);
       this.call = call;
       this.claim = claim;
     }
 
     @Override
-    public Reserve.Claim reserveClaim() {
+    public NoSpaceBypass.Claim reserveClaim() {
       return claim;
     }
 

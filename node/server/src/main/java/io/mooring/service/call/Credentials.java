@@ -19,7 +19,7 @@ public record Credentials(
     @Nullable Caller caller,
     @Nullable String token,
     @Nullable String certificateName,
-    PasswordLogins.@Nullable Password password) {
+    CredentialCache.@Nullable Password password) {
 
   /** Omits the token, which would let anyone impersonate its user. */
   @Override
@@ -31,7 +31,7 @@ public record Credentials(
   public static final Credentials NONE = new Credentials(null, null, null, null);
 
   /** The member itself, which acts as root regardless of changes to users and roles. */
-  public static final Credentials MEMBER = of(Caller.timeless(AuthTable.ROOT));
+  public static final Credentials MEMBER = of(Caller.neverOutdated(AuthTable.ROOT));
 
   /** Returns the credentials that a client has sent. */
   public static Credentials of(@Nullable String token, @Nullable String certificateName) {

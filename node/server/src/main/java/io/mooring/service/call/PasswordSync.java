@@ -15,7 +15,7 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
 /**
- * Keeps {@link PasswordLogins} up to date with user changes, and with the passwords that other
+ * Keeps {@link CredentialCache} up to date with user changes, and with the passwords that other
  * members have verified. When a member stops, all of its clients log in to the other members
  * simultaneously. Hashing the passwords of a few hundred users at that point would take longer than
  * their leases last.
@@ -37,13 +37,13 @@ public final class PasswordSync {
   @FunctionalInterface
   public interface Network {
     /**
-     * Requests a {@linkplain PasswordLogins#page page} from a member. Completes on the same event
+     * Requests a {@linkplain CredentialCache#page page} from a member. Completes on the same event
      * loop.
      */
     Future<PasswordsAnswer> passwords(long memberId, PasswordsRequest request, long timeoutNs);
   }
 
-  private final PasswordLogins logins;
+  private final CredentialCache logins;
   private final Supplier<AuthTable> users;
   private final Supplier<List<Long>> peers;
   private final LongUnaryOperator reportedVersions;
@@ -65,7 +65,7 @@ public final class PasswordSync {
    *     is not polled if that version has already been fetched
    */
   public PasswordSync(
-      PasswordLogins logins,
+      CredentialCache logins,
       Supplier<AuthTable> users,
       Supplier<List<Long>> peers,
       LongUnaryOperator reportedVersions,
@@ -86,7 +86,7 @@ public final class PasswordSync {
     AuthTable auth = users.get();
     if (auth.revision() != authRevision) {
       authRevision = auth.revision();
-      logins.forgetOutdated();
+      logins.evictOutdated();
       versions
           .clear(); // Fetch again: entries for password changes not yet applied here were ignored.
     }
@@ -120,7 +120,7 @@ public final class PasswordSync {
     Promise<Long> version = Promise.promise();
     network
         .passwords(memberId, first, TIMEOUT_NS)
-        .onSuccess(page -> learn(memberId, page, page.getVersion(), version))
+        .onSuccess(page -> fetchRemainingPages(memberId, page, page.getVersion(), version))
         .onFailure(version::fail);
     return version.future();
   }
@@ -129,16 +129,17 @@ public final class PasswordSync {
    * Caches a page and fetches the following ones. Uses a promise, because a chain of futures would
    * use stack for every page.
    */
-  private void learn(long memberId, PasswordsAnswer page, long firstVersion, Promise<Long> done) {
+  private void fetchRemainingPages(
+      long memberId, PasswordsAnswer page, long firstVersion, Promise<Long> done) {
     if (page.getPasswordsCount() == 0) {
       done.complete(firstVersion);
       return;
     }
-    page.getPasswordsList().forEach(logins::learn);
+    page.getPasswordsList().forEach(logins::addFromPeer);
     String last = page.getPasswords(page.getPasswordsCount() - 1).getUser();
     network
         .passwords(memberId, PasswordsRequest.newBuilder().setAfterUser(last).build(), TIMEOUT_NS)
-        .onSuccess(next -> learn(memberId, next, firstVersion, done))
+        .onSuccess(next -> fetchRemainingPages(memberId, next, firstVersion, done))
         .onFailure(done::fail);
   }
 }

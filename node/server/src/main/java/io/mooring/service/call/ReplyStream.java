@@ -32,12 +32,12 @@ public interface ReplyStream {
   /**
    * Returns whether a message can be sent in parts, so that it never has to be entirely in memory.
    */
-  default boolean takesParts() {
+  default boolean supportsParts() {
     return false;
   }
 
   /**
-   * Like {@link #send}, but sends part of a message. Requires {@link #takesParts}. Until the
+   * Like {@link #send}, but sends part of a message. Requires {@link #supportsParts}. Until the
    * message is complete, the caller may only send further parts or fail the stream.
    *
    * @param messageBytes the size of the whole message for the first part, and 0 for the other parts
@@ -48,7 +48,7 @@ public interface ReplyStream {
 
   /** Closes the stream immediately, and discards the messages that its client has not read. */
   default void reset() {
-    fail(ReplyBuffer.REFUSAL);
+    fail(ReplyBuffer.REJECTION);
   }
 
   /** Sets the action to run each time a {@link #full} stream becomes writable again. */

@@ -67,7 +67,7 @@ public final class StreamRetries {
       return Future.failedFuture(cause);
     }
     EtcdException retry = retryable(failure.error()).exception();
-    if (!context.holder().recordIfRefused(cause)) {
+    if (!context.holder().recordIfRejected(cause)) {
       return Future.failedFuture(retry);
     }
     Promise<T> delayed = Promise.promise();
@@ -80,9 +80,10 @@ public final class StreamRetries {
    * client that keeps presenting the same token, or none, soon gets a cancellation instead.
    *
    * @param error why a watcher was rejected
-   * @param served whether the stream's credentials were accepted earlier
+   * @param everAuthorized whether the stream's credentials were accepted earlier
    */
-  public boolean curedByNewToken(CallContext context, WireError error, boolean served) {
+  public boolean shouldRetryWithNewToken(
+      CallContext context, WireError error, boolean everAuthorized) {
     boolean stale =
         error == EtcdError.INVALID_TOKEN
             || error == EtcdError.OLD_AUTH_REVISION
@@ -91,7 +92,7 @@ public final class StreamRetries {
       return false;
     }
     String token = context.credentials().token();
-    return served || (token != null && isNewlyRejected(token, context.loop().nowNs()));
+    return everAuthorized || (token != null && isNewlyRejected(token, context.loop().nowNs()));
   }
 
   private boolean isNewlyRejected(String token, long nowNs) {
@@ -104,7 +105,7 @@ public final class StreamRetries {
   }
 
   private static boolean isGoClient(CallContext context) {
-    Origin origin = context.origin();
+    CallOrigin origin = context.origin();
     return origin != null && origin.isGoClient();
   }
 }

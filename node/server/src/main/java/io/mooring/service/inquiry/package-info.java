@@ -1,6 +1,6 @@
 /**
  * Queries from one member to another, outside the Raft log. They serve the console and confirm
- * health check probes. See {@link io.mooring.service.inquiry.Inquiries}.
+ * health check probes. See {@link io.mooring.service.inquiry.PeerQueries}.
  *
  * <p>Internal: not a supported API.
  */

@@ -122,22 +122,22 @@ public final class LeaderRouter {
     } else if (leaderId == 0) {
       retryLater(call);
     } else if (leaderId == memberId) {
-      call.local.get().onComplete(answer -> complete(call, answer, call.failOnDemotion));
+      call.local.get().onComplete(response -> complete(call, response, call.failOnDemotion));
     } else {
       // A paused or unreachable leader must not use up the whole deadline, because another may be
       // elected soon.
       long attemptNs = Math.min(remainingNs, 2 * electionTimeoutNs);
       call.remote
           .send(otherMembers, leaderId, attemptNs)
-          .onComplete(answer -> complete(call, answer, false));
+          .onComplete(response -> complete(call, response, false));
     }
   }
 
-  private <T> void complete(Call<T> call, AsyncResult<T> answer, boolean failOnDemotion) {
-    if (answer.succeeded()) {
-      call.promise.complete(answer.result());
-    } else if (isFinal(answer.cause()) || (failOnDemotion && isDemotion(answer.cause()))) {
-      call.promise.fail(answer.cause());
+  private <T> void complete(Call<T> call, AsyncResult<T> response, boolean failOnDemotion) {
+    if (response.succeeded()) {
+      call.promise.complete(response.result());
+    } else if (isFinal(response.cause()) || (failOnDemotion && isDemotion(response.cause()))) {
+      call.promise.fail(response.cause());
     } else {
       retryLater(call);
     }
@@ -154,10 +154,10 @@ public final class LeaderRouter {
 
   /** Returns whether the leader rejected the request itself, so that a retry cannot help. */
   private static boolean isFinal(Throwable cause) {
-    if (!(cause instanceof EtcdException refusal)) {
+    if (!(cause instanceof EtcdException rejection)) {
       return false;
     }
-    WireError error = refusal.error();
+    WireError error = rejection.error();
     return error != EtcdError.LEADER_CHANGED
         && error != EtcdError.NO_LEADER
         && error != EtcdError.NOT_LEADER;

@@ -100,7 +100,7 @@ public final class KeyQueue {
       long ownedRevision) {}
 
   /** Returns the range of all keys under a name. */
-  public static KeyRange below(ByteString name) {
+  public static KeyRange keysUnder(ByteString name) {
     return KeyRange.of(name.concat(SLASH), name.concat(AFTER_SLASH));
   }
 
@@ -163,11 +163,11 @@ public final class KeyQueue {
     void enter() {
       replies.onClose(this::closed);
       client
-          .open(call, below(claim.name()))
+          .open(call, keysUnder(claim.name()))
           .compose(
               opened -> {
                 session = opened;
-                return client.lease(opened.context(), claim.leaseId());
+                return client.leaseOrGrant(opened.context(), claim.leaseId());
               })
           .onSuccess(
               granted -> {
@@ -256,12 +256,12 @@ public final class KeyQueue {
       } else if (owned) {
         succeed(enteredRevision);
       } else {
-        check();
+        readQueue();
       }
     }
 
     /** Reads the queue, and then either completes the call or waits for the next change. */
-    private void check() {
+    private void readQueue() {
       if (replies.isClosed()) {
         return;
       }
@@ -275,18 +275,18 @@ public final class KeyQueue {
               .build();
       client
           .txn(session().context(), request)
-          .onSuccess(this::decide)
+          .onSuccess(this::onQueueRead)
           .onFailure(
               cause -> {
-                if (LocalClient.isTemporary(cause)) {
-                  call.loop().timer(RETRY_NS, this::check);
+                if (LocalClient.isTransient(cause)) {
+                  call.loop().timer(RETRY_NS, this::readQueue);
                 } else {
                   fail(cause);
                 }
               });
     }
 
-    private void decide(TxnResponse response) {
+    private void onQueueRead(TxnResponse response) {
       long revision = response.getHeader().getRevision();
       List<KeyValue> own = found(response, 0);
       List<KeyValue> before = found(response, 1);
@@ -312,28 +312,28 @@ public final class KeyQueue {
     @Override
     public void onEvents(long revision, List<Event> events) {
       if (events.stream().anyMatch(event -> event.getType() == Event.EventType.DELETE)) {
-        checkLater();
+        scheduleReadQueue();
       }
     }
 
     @Override
-    public void onEnd(String refusal) {
-      if (refusal.isEmpty()) {
-        checkLater();
+    public void onEnd(String rejection) {
+      if (rejection.isEmpty()) {
+        scheduleReadQueue();
       } else {
-        TransportError error = new TransportError(Code.UNKNOWN, refusal);
+        TransportError error = new TransportError(Code.UNKNOWN, rejection);
         call.loop().execute(() -> fail(error.exception()));
       }
     }
 
-    private void checkLater() {
+    private void scheduleReadQueue() {
       call.loop()
           .execute(
               () -> {
                 // The other watch may have reported a change in the same event loop iteration.
                 if (!watches.isEmpty()) {
                   closeWatches();
-                  check();
+                  readQueue();
                 }
               });
     }
@@ -384,7 +384,7 @@ public final class KeyQueue {
           .propose(call.loop(), command.build(), CallContext.NO_DEADLINE)
           .onFailure(
               cause -> {
-                if (LocalClient.isTemporary(cause)) {
+                if (LocalClient.isTransient(cause)) {
                   call.loop().timer(RETRY_NS, this::remove);
                 }
               });

@@ -125,7 +125,7 @@ public final class LocalClient {
    * Returns {@code leaseId}, or grants a new lease if it is 0. As in etcd, the new lease expires
    * after 60 s unless the client renews it.
    */
-  public Future<Long> lease(CallContext context, long leaseId) {
+  public Future<Long> leaseOrGrant(CallContext context, long leaseId) {
     return leaseId == 0 ? grant(context, LEASE_TTL_SECONDS) : Future.succeededFuture(leaseId);
   }
 
@@ -167,32 +167,32 @@ public final class LocalClient {
    * cancellation keep their codes.
    */
   public static Throwable withoutCode(Throwable cause) {
-    if (!(cause instanceof EtcdException refused)) {
+    if (!(cause instanceof EtcdException rejected)) {
       return cause;
     }
-    Code code = refused.error().code();
+    Code code = rejected.error().code();
     return code == Code.DEADLINE_EXCEEDED || code == Code.CANCELLED
         ? cause
-        : new TransportError(Code.UNKNOWN, refused.error().text()).exception();
+        : new TransportError(Code.UNKNOWN, rejected.error().text()).exception();
   }
 
   /**
    * Returns whether a {@link Session} request failed with a transient error, such as a lost leader.
    * A call that is waiting anyway retries it.
    */
-  public static boolean isTemporary(Throwable cause) {
+  public static boolean isTransient(Throwable cause) {
     if (cause instanceof EngineException fault) {
       // The member installed a Raft snapshot, and closed the engine that was being read.
       return fault.kind() == EngineException.Kind.CLOSED;
     }
-    if (!(cause instanceof EtcdException refused) || refused.error() == EtcdError.STOPPED) {
+    if (!(cause instanceof EtcdException rejected) || rejected.error() == EtcdError.STOPPED) {
       return false;
     }
-    return switch (refused.error().code()) {
+    return switch (rejected.error().code()) {
       // The session sets no deadline, so DEADLINE_EXCEEDED comes only from the server's own
       // timeouts. OUT_OF_RANGE means that a compaction overtook the read.
       case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, OUT_OF_RANGE -> true;
-      default -> refused.error() == EtcdError.TOO_MANY_REQUESTS;
+      default -> rejected.error() == EtcdError.TOO_MANY_REQUESTS;
     };
   }
 
@@ -203,7 +203,7 @@ public final class LocalClient {
    */
   public Future<Session> open(CallContext call, KeyRange keys) {
     return access
-        .callerWith(call, consensus.view(), Access.reading(keys))
+        .authenticateAndAuthorize(call, consensus.view(), Access.reading(keys))
         .map(caller -> new Session(call, caller, keys));
   }
 
@@ -231,21 +231,22 @@ public final class LocalClient {
      */
     public CallContext context() {
       Credentials credentials =
-          caller.user().isEmpty() ? call.credentials() : Credentials.of(callerNow());
+          caller.user().isEmpty() ? call.credentials() : Credentials.of(currentCaller());
       return call.subrequest(credentials);
     }
 
-    private Caller callerNow() {
+    private Caller currentCaller() {
       // A call that began while authentication was disabled has no user, but may have a
       // certificate.
       String certified = call.credentials().certificateName();
       String user = caller.user().isEmpty() && certified != null ? certified : caller.user();
-      return Caller.timeless(user);
+      return Caller.neverOutdated(user);
     }
 
     /** Returns whether the user may still read the session's keys. */
     public boolean mayRead() {
-      return Authorizer.check(consensus.view().auth(), callerNow(), Access.reading(keys)) == null;
+      return Authorizer.check(consensus.view().auth(), currentCaller(), Access.reading(keys))
+          == null;
     }
 
     /**
@@ -281,10 +282,10 @@ public final class LocalClient {
     /**
      * Called when the watch ends without being closed.
      *
-     * @param refusal why the watch cannot be served. Empty if the listener should read again,
+     * @param rejection why the watch cannot be served. Empty if the listener should read again,
      *     because the next events were compacted or the client could not get a watcher
      */
-    void onEnd(String refusal);
+    void onEnd(String rejection);
   }
 
   /** A watch inside this member. The caller must close it. */
@@ -337,7 +338,7 @@ public final class LocalClient {
 
     /** Resumes delivery after the listener was {@link WatchListener#full}. */
     public void drained() {
-      session.drained();
+      session.onDrained();
     }
 
     /** Closes the watch. Further calls have no effect. */

@@ -71,7 +71,7 @@ class JsonStreamTest {
                 routes
                     .unary("/etcdserverpb.KV/Range", RangeRequest.parser(), this::range)
                     .bidi("/etcdserverpb.Watch/Watch", WatchRequest.parser(), this::watch)
-                    .waiting("/v3lockpb.Lock/Lock", LockRequest.parser(), this::lock)
+                    .waitingUnary("/v3lockpb.Lock/Lock", LockRequest.parser(), this::lock)
                     .serverStream(
                         "/etcdserverpb.Maintenance/Snapshot",
                         SnapshotRequest.parser(),

@@ -7,7 +7,7 @@ import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.base.Check;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
-import io.mooring.eventloop.Holder;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
@@ -62,14 +62,14 @@ class StreamCallTest {
         new CallDispatcher(
             loop,
             1_000,
-            new DecodedRequests(1, new MemoryAccount(1)),
+            new RequestMemoryLimiter(1, new MemoryAccount(1)),
             routes,
             new GrpcStats(/* timed= */ false),
             new LeaderGate(loop, () -> 0, 1));
     InvocationHandler clientHasLeft =
         (proxy, method, arguments) -> {
           if (method.getName().equals("holder")) {
-            return Holder.MEMBER;
+            return ClientIdentity.MEMBER;
           }
           if (method.getName().equals("closed")) {
             return null;

@@ -60,7 +60,7 @@ class AbusiveClientsTest {
             WireFixture.largeRequests(WireFixture.MAX_MESSAGE_BYTES, 1 << 20, 10),
             new ClientConnections.Settings(100, 0, 0, 0));
     long callBytes = (long) MAX_STREAMS * ClientConnections.STREAM_BYTES;
-    wire.connections.countIn(
+    wire.connections.setShares(
         new ClientShares(
             new MemoryLedger(4L << 30, Map.of(MemoryUse.CALLS, callBytes)),
             wire.connections::maxConnections));

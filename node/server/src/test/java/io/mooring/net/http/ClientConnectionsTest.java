@@ -30,7 +30,7 @@ class ClientConnectionsTest {
   @Test
   @Covers("O23")
   void aConnectionWithoutARequestEnds() {
-    connections.guard(List.of(0)); // the port of addresses without ports
+    connections.setClientPorts(List.of(0)); // the port of addresses without ports
     EmbeddedChannel accepted =
         new EmbeddedChannel(new EmbeddedChannel(), DefaultChannelId.newInstance(), true, false);
     accepted.freezeTime();

@@ -33,12 +33,12 @@ import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseTiming;
 import io.mooring.net.grpc.EtcdRoutes;
 import io.mooring.net.grpc.GrpcRoutes;
-import io.mooring.read.Readers;
+import io.mooring.read.ReaderThreads;
 import io.mooring.service.ReconfigCheck;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.ServiceLimits;
 import io.mooring.service.WatchService;
-import io.mooring.service.call.PasswordLogins;
+import io.mooring.service.call.CredentialCache;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
 import io.vertx.core.Future;
@@ -78,7 +78,7 @@ public final class MemberFixture implements AutoCloseable {
   public final FakePeers peers = new FakePeers();
   public final WireFixture wire;
   public final MemoryAccount budget;
-  public final Readers readers = new Readers(READERS, new MemoryAccount(64 << 20));
+  public final ReaderThreads readers = new ReaderThreads(READERS, new MemoryAccount(64 << 20));
   public final ServiceStats stats = new ServiceStats();
 
   public final ServiceFactory services;
@@ -163,7 +163,7 @@ public final class MemberFixture implements AutoCloseable {
             peers,
             ReconfigCheck.Rules.DEFAULT,
             passwords,
-            new PasswordLogins(consensus, passwords),
+            new CredentialCache(consensus, passwords),
             () -> 1_700_000_000L,
             () -> false);
     this.wire = new WireFixture(RESOURCES.processors(), this::routes, this::pages);
@@ -216,7 +216,7 @@ public final class MemberFixture implements AutoCloseable {
 
   /** Applies a command of the member itself, which needs no permission. It must succeed. */
   public void apply(Command.Builder command) {
-    assertThat(consensus.applyNow(command.setByMember(true).build()).refusal()).isNull();
+    assertThat(consensus.applyNow(command.setByMember(true).build()).rejection()).isNull();
   }
 
   /** Waits until a condition holds. */

@@ -12,13 +12,13 @@ import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.gateway.JsonGateway;
-import io.mooring.net.grpc.DecodedRequests;
 import io.mooring.net.grpc.GrpcHandler;
 import io.mooring.net.grpc.GrpcRoutes;
 import io.mooring.net.grpc.GrpcStats;
-import io.mooring.net.grpc.LargeRequests;
+import io.mooring.net.grpc.LargeRequestQueue;
 import io.mooring.net.grpc.LeaderGate;
 import io.mooring.net.grpc.LearnerGuard;
+import io.mooring.net.grpc.RequestMemoryLimiter;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.core.transport.Transport;
@@ -57,8 +57,9 @@ public final class WireFixture implements AutoCloseable {
   }
 
   /** Returns a queue that admits messages of so many bytes together, and lets so many wait. */
-  public static LargeRequests largeRequests(int maxMessageBytes, long maxBytes, int maxWaiting) {
-    return new LargeRequests(
+  public static LargeRequestQueue largeRequests(
+      int maxMessageBytes, long maxBytes, int maxWaiting) {
+    return new LargeRequestQueue(
         maxMessageBytes, 1, new MemoryAccount(2 * maxBytes), new MemoryAccount(maxWaiting));
   }
 
@@ -77,12 +78,12 @@ public final class WireFixture implements AutoCloseable {
       int loops,
       BiConsumer<GrpcRoutes, Loop> routesOf,
       BiConsumer<Router, Loop> pagesOf,
-      LargeRequests requests,
+      LargeRequestQueue requests,
       ClientConnections.Settings settings)
       throws Exception {
     connections = new ClientConnections(settings);
     ConnectionAcceptor acceptor = new ConnectionAcceptor(connections, Resources.PROCESS);
-    vertx = Vertx.builder().withTransport(acceptor.over(Transport.NIO)).build();
+    vertx = Vertx.builder().withTransport(acceptor.wrap(Transport.NIO)).build();
     server =
         ClientServer.start(
                 vertx,
@@ -96,7 +97,7 @@ public final class WireFixture implements AutoCloseable {
                       new GrpcHandler(
                           loop,
                           requests,
-                          new DecodedRequests(Limits.TXN_OPERATIONS, decodedMemory),
+                          new RequestMemoryLimiter(Limits.TXN_OPERATIONS, decodedMemory),
                           routes,
                           stats,
                           new LeaderGate(loop, () -> leaderlessNs, ELECTION_TIMEOUT_NS));

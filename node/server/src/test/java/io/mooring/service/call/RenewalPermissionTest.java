@@ -213,7 +213,7 @@ class RenewalPermissionTest {
     CallContext context =
         new CallContext(loop, CallContext.NO_DEADLINE, Credentials.of(caller), false);
     List<Future<View>> renewal = new ArrayList<>();
-    loop.execute(() -> renewal.add(access.renewing(context, LEASE)));
+    loop.execute(() -> renewal.add(access.authorizeRenewal(context, LEASE)));
     sim.runReady();
     return renewal.get(0);
   }
@@ -229,6 +229,6 @@ class RenewalPermissionTest {
   private void asRoot(String command) throws TextFormat.ParseException {
     Command.Builder parsed = Command.newBuilder().setUser("root").setAuthRevision(-1);
     TextFormat.merge(command, parsed);
-    assertThat(accounts.consensus.applyNow(parsed.build()).refusal()).as(command).isNull();
+    assertThat(accounts.consensus.applyNow(parsed.build()).rejection()).as(command).isNull();
   }
 }

@@ -70,7 +70,7 @@ final class LargeDelete {
   private final MvccEngine engine;
 
   /** Entries that have not been handed to the delete thread yet. */
-  private final ArrayDeque<Pending> behind = new ArrayDeque<>();
+  private final ArrayDeque<Pending> backlog = new ArrayDeque<>();
 
   private int deletes;
   private long entryBytes;
@@ -152,14 +152,14 @@ final class LargeDelete {
   }
 
   private void add(Pending pending) {
-    behind.add(pending);
+    backlog.add(pending);
     entryBytes += ENTRY_BYTES + pending.entry().data().length;
     config.previewMemory().resize(previewBytes());
     maxPreviewBytes = config.previewMemory().capacityBytes();
   }
 
   /** Runs work on the delete thread, and then starts the next round. */
-  private void round(Runnable work) {
+  private void runRound(Runnable work) {
     config
         .loop()
         .execute(
@@ -179,24 +179,24 @@ final class LargeDelete {
    * shorter, because the delete thread sends neither responses nor events.
    */
   private void nextRound() {
-    if (behind.isEmpty()) {
+    if (backlog.isEmpty()) {
       listener.caughtUp(machine, engine);
       return;
     }
-    if (behind.element().large()) {
-      Pending large = behind.remove();
-      round(() -> delete(large.entry(), large.reply()));
+    if (backlog.element().large()) {
+      Pending large = backlog.remove();
+      runRound(() -> delete(large.entry(), large.reply()));
       return;
     }
     List<Entry> entries = new ArrayList<>();
-    while (!behind.isEmpty() && !behind.element().large()) {
-      entries.add(behind.remove().entry());
+    while (!backlog.isEmpty() && !backlog.element().large()) {
+      entries.add(backlog.remove().entry());
     }
-    if (behind.isEmpty()) {
+    if (backlog.isEmpty()) {
       lastRound = previewBytes() - sentBytes <= LAST_ROUND_BYTES;
       sentBytes = previewBytes();
     }
-    round(() -> applyAgain(entries));
+    runRound(() -> replay(entries));
   }
 
   /** Applies and commits a large delete. Runs on the delete thread. */
@@ -220,7 +220,7 @@ final class LargeDelete {
    * Replays entries whose outcomes and effects the preview has already reported. Runs on the delete
    * thread.
    */
-  private void applyAgain(List<Entry> entries) {
+  private void replay(List<Entry> entries) {
     for (Iterator<Entry> rest = entries.iterator(); rest.hasNext(); ) {
       WriteBatch batch = engine.begin();
       for (long bytes = 0; bytes < COMMIT_BYTES && rest.hasNext(); ) {
@@ -237,7 +237,7 @@ final class LargeDelete {
               entry.term(),
               command,
               Effects.NONE,
-              InlineReadBudget.unwanted());
+              InlineReadBudget.noCaller());
         }
       }
       machine.commit(batch);

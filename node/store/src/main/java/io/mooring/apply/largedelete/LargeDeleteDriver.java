@@ -51,7 +51,7 @@ public final class LargeDeleteDriver {
     Outcome execute(WriteBatch batch, Entry entry, Command command, @Nullable Reply<Outcome> reply);
 
     /** Responds to the command's caller, if there is one, once the open batch is committed. */
-    void answer(Command command, Outcome outcome, @Nullable Reply<Outcome> reply);
+    void respond(Command command, Outcome outcome, @Nullable Reply<Outcome> reply);
 
     /**
      * Commits and publishes the open batch.
@@ -81,10 +81,10 @@ public final class LargeDeleteDriver {
    * Entries and other steps that are waiting for {@link #running} to finish, in arrival order. The
    * Raft core limits the entries.
    */
-  private final List<Runnable> held = new ArrayList<>();
+  private final List<Runnable> deferred = new ArrayList<>();
 
   /**
-   * Reads that are waiting for the real engine. Unlike {@link #held}, they do not block later
+   * Reads that are waiting for the real engine. Unlike {@link #deferred}, they do not block later
    * entries.
    */
   private final List<Runnable> reads = new ArrayList<>();
@@ -116,9 +116,9 @@ public final class LargeDeleteDriver {
     return running != null;
   }
 
-  /** Whether another entry may be applied now. If not, pass it to {@link #hold}. */
+  /** Whether another entry may be applied now. If not, pass it to {@link #defer}. */
   public boolean acceptsEntries() {
-    return running == null || (held.isEmpty() && running.acceptsEntries());
+    return running == null || (deferred.isEmpty() && running.acceptsEntries());
   }
 
   /** Whether the next entry may be a large delete. */
@@ -158,16 +158,16 @@ public final class LargeDeleteDriver {
     LargeDelete delete = before == null ? beginPreview(machine, engine) : before;
     RangeTombstoneEngine.Batch hiding = delete.preview().begin(targets);
     Outcome outcome = writer.execute(hiding, entry, command, reply);
-    KeyRange unlisted = hiding.hiddenChanges();
+    KeyRange unlisted = hiding.changedRange();
     // Only the real state machine finds out which keys a range contained. A lease revocation or
     // expiry doesn't report its keys, so the preview can respond to it.
-    boolean answersNow = unlisted == null || targets.get(0).isLease();
-    writer.answer(command, outcome, answersNow ? reply : null);
+    boolean respondsNow = unlisted == null || targets.get(0).isLease();
+    writer.respond(command, outcome, respondsNow ? reply : null);
     writer.commit(unlisted);
     if (unlisted == null) {
       delete.add(entry); // the command was rejected, or its transaction took the other branch
     } else {
-      delete.addLarge(entry, answersNow ? null : reply);
+      delete.addLarge(entry, respondsNow ? null : reply);
     }
     if (before == null) {
       delete.start();
@@ -175,15 +175,15 @@ public final class LargeDeleteDriver {
   }
 
   /** Defers a step until the running delete has finished. Later entries wait behind it. */
-  public void hold(Runnable step) {
-    held.add(step);
+  public void defer(Runnable step) {
+    deferred.add(step);
   }
 
   /**
    * Defers a read until the running delete has finished. It runs before the steps passed to {@link
-   * #hold}.
+   * #defer}.
    */
-  public void holdRead(Runnable read) {
+  public void deferRead(Runnable read) {
     reads.add(read);
   }
 
@@ -218,8 +218,8 @@ public final class LargeDeleteDriver {
       reads.forEach(Runnable::run);
       reads.clear();
       // Copy the list, because a step may start the next large delete and be deferred again.
-      List<Runnable> steps = List.copyOf(held);
-      held.clear();
+      List<Runnable> steps = List.copyOf(deferred);
+      deferred.clear();
       steps.forEach(writer::runGuarded);
     }
   }

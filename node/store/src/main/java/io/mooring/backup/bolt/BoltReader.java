@@ -115,7 +115,7 @@ public final class BoltReader implements AutoCloseable {
   }
 
   /** Creates the exception for corrupt content in a well-formed page. */
-  public static BoltException damaged(String what) {
+  public static BoltException corrupt(String what) {
     return new BoltException("corrupted: " + what);
   }
 
@@ -243,28 +243,28 @@ public final class BoltReader implements AutoCloseable {
     void inline(ByteBuffer page) throws IOException {
       page.order(ByteOrder.LITTLE_ENDIAN);
       if (page.remaining() < PageFormat.HEADER_BYTES || page.getShort(8) != PageFormat.LEAF) {
-        throw damaged(0, "its inline page is not a leaf");
+        throw corrupt(0, "its inline page is not a leaf");
       }
       leaf(0, page);
     }
 
     void page(long id, int level) throws IOException {
       if (id < 2 || id >= meta.pageCount) {
-        throw damaged(id, "out of range; valid pages are 2 to " + (meta.pageCount - 1));
+        throw corrupt(id, "out of range; valid pages are 2 to " + (meta.pageCount - 1));
       }
       if (level > MAX_LEVELS || --pagesLeft < 0) {
-        throw damaged(id, "the tree has a cycle");
+        throw corrupt(id, "the tree has a cycle");
       }
       long offset = id * meta.pageBytes;
       ByteBuffer page = read(offset, meta.pageBytes);
       if (page.getLong(0) != id) {
-        throw damaged(
+        throw corrupt(
             id, "its header identifies it as page " + Long.toUnsignedString(page.getLong(0)));
       }
       long overflow = Integer.toUnsignedLong(page.getInt(12));
       long byteCount = (overflow + 1) * meta.pageBytes;
       if (id + overflow >= meta.pageCount || byteCount > MAX_READ_BYTES) {
-        throw damaged(id, "invalid overflow count of " + overflow + " pages");
+        throw corrupt(id, "invalid overflow count of " + overflow + " pages");
       }
       if (overflow > 0) {
         page = read(offset, (int) byteCount);
@@ -272,21 +272,21 @@ public final class BoltReader implements AutoCloseable {
       switch (page.getShort(8)) {
         case PageFormat.LEAF -> leaf(id, page);
         case PageFormat.BRANCH -> branch(id, page, level);
-        default -> throw damaged(id, "type " + page.getShort(8) + " is neither branch nor leaf");
+        default -> throw corrupt(id, "type " + page.getShort(8) + " is neither branch nor leaf");
       }
     }
 
     private void branch(long id, ByteBuffer page, int level) throws IOException {
       int count = count(id, page);
       if (count == 0) {
-        throw damaged(id, "a branch without children");
+        throw corrupt(id, "a branch without children");
       }
       for (int i = 0; i < count; i++) {
         int element = PageFormat.HEADER_BYTES + i * PageFormat.ELEMENT_BYTES;
-        ByteBuffer key = part(id, page, element, page.getInt(element), page.getInt(element + 4));
+        ByteBuffer key = slice(id, page, element, page.getInt(element), page.getInt(element + 4));
         // The child's keys are all at or above this key, so all keys read so far must be below it.
         if (lastKeyBytes > 0 && compareWithLast(key) <= 0) {
-          throw damaged(id, "key " + i + " is out of order with earlier pages");
+          throw corrupt(id, "key " + i + " is out of order with earlier pages");
         }
         page(page.getLong(element + 8), level + 1);
       }
@@ -298,14 +298,14 @@ public final class BoltReader implements AutoCloseable {
         int element = PageFormat.HEADER_BYTES + i * PageFormat.ELEMENT_BYTES;
         int position = page.getInt(element + 4);
         int keyBytes = page.getInt(element + 8);
-        ByteBuffer key = part(id, page, element, position, keyBytes);
+        ByteBuffer key = slice(id, page, element, position, keyBytes);
         ByteBuffer value =
-            part(id, page, element, (long) position + keyBytes, page.getInt(element + 12));
+            slice(id, page, element, (long) position + keyBytes, page.getInt(element + 12));
         if (keyBytes == 0 || (lastKeyBytes > 0 && compareWithLast(key) <= 0)) {
-          throw damaged(id, "key " + i + " is out of order");
+          throw corrupt(id, "key " + i + " is out of order");
         }
         if (page.getInt(element) != elementFlags) {
-          throw damaged(id, "entry " + i + " has invalid flags " + page.getInt(element));
+          throw corrupt(id, "entry " + i + " has invalid flags " + page.getInt(element));
         }
         if (lastKey.length < keyBytes) {
           lastKey = new byte[2 * keyBytes];
@@ -319,7 +319,7 @@ public final class BoltReader implements AutoCloseable {
     private int count(long id, ByteBuffer page) throws BoltException {
       int count = Short.toUnsignedInt(page.getShort(10));
       if (PageFormat.HEADER_BYTES + (long) count * PageFormat.ELEMENT_BYTES > page.limit()) {
-        throw damaged(id, "invalid count of " + count + " entries");
+        throw corrupt(id, "invalid count of " + count + " entries");
       }
       return count;
     }
@@ -331,16 +331,16 @@ public final class BoltReader implements AutoCloseable {
     }
 
     /** Returns a bounds-checked slice of a page. {@code position} is relative to the element. */
-    private ByteBuffer part(long id, ByteBuffer page, int element, long position, int length)
+    private ByteBuffer slice(long id, ByteBuffer page, int element, long position, int length)
         throws BoltException {
       long from = element + position;
       if (position < 0 || length < 0 || from + length > page.limit()) {
-        throw damaged(id, "an entry extends past the end of the page");
+        throw corrupt(id, "an entry extends past the end of the page");
       }
       return page.slice((int) from, length);
     }
 
-    private BoltException damaged(long id, String what) {
+    private BoltException corrupt(long id, String what) {
       return new BoltException(
           "corrupted at page %s (offset %s, %s): %s"
               .formatted(

@@ -23,7 +23,7 @@ final class TreeLayout {
    */
   static final int PAGE_BYTES = 4096;
 
-  private static final int LEAST_CHILDREN = 2;
+  private static final int MIN_CHILDREN = 2;
 
   private final Pages pages;
   private final List<Children> levels = new ArrayList<>();
@@ -76,7 +76,7 @@ final class TreeLayout {
     // A level with a single child holds the root. By then all lower levels are complete, and each
     // had at least two children.
     for (int level = 0; levels.get(level).count > 1; level++) {
-      completeRest(level, levels.get(level));
+      completeRemaining(level, levels.get(level));
     }
   }
 
@@ -93,22 +93,22 @@ final class TreeLayout {
     }
     Children waiting = levels.get(level);
     waiting.add(keyBytes);
-    if (waiting.fitting > 0 && waiting.count == waiting.fitting + LEAST_CHILDREN) {
+    if (waiting.fitting > 0 && waiting.count == waiting.fitting + MIN_CHILDREN) {
       completeBranch(level, waiting, waiting.fitting);
     }
   }
 
   /** Distributes a level's remaining children over one or two pages. */
-  private void completeRest(int level, Children waiting) {
-    if (waiting.fitting > LEAST_CHILDREN) {
+  private void completeRemaining(int level, Children waiting) {
+    if (waiting.fitting > MIN_CHILDREN) {
       // There is one child too many for a page, so the last page gets two.
-      completeBranch(level, waiting, waiting.count - LEAST_CHILDREN);
+      completeBranch(level, waiting, waiting.count - MIN_CHILDREN);
     }
     completeBranch(level, waiting, waiting.count);
   }
 
   private void completeBranch(int level, Children waiting, int childCount) {
-    Check.that(childCount >= LEAST_CHILDREN, "a branch page with too few children", childCount);
+    Check.that(childCount >= MIN_CHILDREN, "a branch page with too few children", childCount);
     int keyBytes = waiting.keyBytes[0];
     pages.branch(level, childCount, pageCount(waiting.remove(childCount)));
     addChild(level + 1, keyBytes);
@@ -133,7 +133,7 @@ final class TreeLayout {
       }
       keyBytes[count++] = length;
       pageBytes += PageFormat.ELEMENT_BYTES + length;
-      if (fitting == 0 && pageBytes > PAGE_BYTES && count > LEAST_CHILDREN) {
+      if (fitting == 0 && pageBytes > PAGE_BYTES && count > MIN_CHILDREN) {
         fitting = count - 1;
       }
     }

@@ -27,7 +27,7 @@ import java.util.List;
  * @param leasesWritten leases whose attached keys must all be writable
  */
 public record Access(
-    Need need,
+    Privilege need,
     String name,
     List<KeyRange> reads,
     List<KeyRange> writes,
@@ -35,7 +35,7 @@ public record Access(
     List<Long> leasesWritten) {
 
   /** The minimum privilege that a caller must have. */
-  public enum Need {
+  public enum Privilege {
     /**
      * No privilege. Used for the members' own proposals, and for requests that need no credentials.
      */
@@ -58,23 +58,24 @@ public record Access(
       case PUT -> new Builder().put(command.getPut()).build();
       case DELETE_RANGE -> new Builder().deleteRange(command.getDeleteRange()).build();
       case TXN -> of(command.getTxn());
-      case COMPACTION -> need(Need.ROOT);
-      case LEASE_GRANT -> need(Need.USER);
+      case COMPACTION -> need(Privilege.ROOT);
+      case LEASE_GRANT -> need(Privilege.USER);
       case LEASE_REVOKE -> writingKeysOf(command.getLeaseRevoke().getID());
-      case ALARM -> need(command.getAlarm().getAction() == AlarmAction.GET ? Need.USER : Need.ROOT);
+      case ALARM ->
+          need(command.getAlarm().getAction() == AlarmAction.GET ? Privilege.USER : Privilege.ROOT);
       case EXPIRE_LEASES, CHECKPOINT_LEASES, PUBLISH_MEMBER, FOUND_CLUSTER, CHECK_STATE ->
-          need(Need.NOTHING);
+          need(Privilege.NOTHING);
       case AUTH -> of(command.getAuth());
       case ADD_MEMBER, REMOVE_MEMBER, UPDATE_MEMBER, PROMOTE_MEMBER, BODY_NOT_SET ->
-          need(Need.ROOT);
+          need(Privilege.ROOT);
     };
   }
 
   private static Access of(AuthCommand command) {
     return switch (command.getBodyCase()) {
-      case STATUS, ISSUE_TOKEN -> need(Need.NOTHING);
-      case USER_GET -> need(Need.OWN_USER, command.getUserGet().getName());
-      case ROLE_GET -> need(Need.OWN_ROLE, command.getRoleGet().getRole());
+      case STATUS, ISSUE_TOKEN -> need(Privilege.NOTHING);
+      case USER_GET -> need(Privilege.OWN_USER, command.getUserGet().getName());
+      case ROLE_GET -> need(Privilege.OWN_ROLE, command.getRoleGet().getRole());
       case ENABLE,
           DISABLE,
           USER_ADD,
@@ -89,7 +90,7 @@ public record Access(
           ROLE_GRANT_PERMISSION,
           ROLE_REVOKE_PERMISSION,
           BODY_NOT_SET ->
-          need(Need.ROOT);
+          need(Privilege.ROOT);
     };
   }
 
@@ -110,31 +111,31 @@ public record Access(
 
   /** Returns read access to several ranges. */
   public static Access reading(List<KeyRange> keys) {
-    return new Access(Need.PERMISSIONS, "", keys, List.of(), List.of(), List.of());
+    return new Access(Privilege.PERMISSIONS, "", keys, List.of(), List.of(), List.of());
   }
 
   /** Returns write access to a range. */
   public static Access writing(KeyRange keys) {
-    return new Access(Need.PERMISSIONS, "", List.of(), List.of(keys), List.of(), List.of());
+    return new Access(Privilege.PERMISSIONS, "", List.of(), List.of(keys), List.of(), List.of());
   }
 
   /** Returns read access to all keys of the given leases. */
   public static Access readingKeysOf(List<Long> leaseIds) {
     List<Long> ids = Collections.unmodifiableList(leaseIds); // a copy could box millions of IDs
-    return new Access(Need.PERMISSIONS, "", List.of(), List.of(), ids, List.of());
+    return new Access(Privilege.PERMISSIONS, "", List.of(), List.of(), ids, List.of());
   }
 
   /** Returns write access to all keys of a lease, as a revocation or renewal needs. */
   public static Access writingKeysOf(long leaseId) {
-    return new Access(Need.PERMISSIONS, "", List.of(), List.of(), List.of(), List.of(leaseId));
+    return new Access(Privilege.PERMISSIONS, "", List.of(), List.of(), List.of(), List.of(leaseId));
   }
 
   /** Returns the access for a request that involves no keys. */
-  public static Access need(Need need) {
+  public static Access need(Privilege need) {
     return need(need, "");
   }
 
-  private static Access need(Need need, String name) {
+  private static Access need(Privilege need, String name) {
     return new Access(need, name, List.of(), List.of(), List.of(), List.of());
   }
 
@@ -190,9 +191,9 @@ public record Access(
 
     Access build() {
       if (reads.isEmpty() && writes.isEmpty()) {
-        return need(Need.NOTHING); // an empty transaction, which etcd allows without a user
+        return need(Privilege.NOTHING); // an empty transaction, which etcd allows without a user
       }
-      return new Access(Need.PERMISSIONS, "", reads, writes, List.of(), leasesWritten);
+      return new Access(Privilege.PERMISSIONS, "", reads, writes, List.of(), leasesWritten);
     }
   }
 }

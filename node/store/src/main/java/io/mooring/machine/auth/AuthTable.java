@@ -38,7 +38,7 @@ public final class AuthTable {
   public static final String ROOT = "root";
 
   /** The initial state, in which authentication is disabled and nothing has been changed. */
-  public static final AuthTable OFF =
+  public static final AuthTable DISABLED =
       new AuthTable(
           AuthState.newBuilder().setRevision(1).build(),
           PersistentTree.empty(),
@@ -90,9 +90,9 @@ public final class AuthTable {
     try {
       byte[] row = reader.tableGet(Table.META, STATE_ROW);
       if (row == null) {
-        return OFF;
+        return DISABLED;
       }
-      AuthTable table = OFF.with(AuthState.parseFrom(row));
+      AuthTable table = DISABLED.with(AuthState.parseFrom(row));
       try (TableCursor rows = reader.tableScan(Table.AUTH_USER, new byte[0], null)) {
         while (rows.next()) {
           table = table.with(UserRecord.parseFrom(rows.value()));
@@ -268,7 +268,7 @@ public final class AuthTable {
       SoftReference<Ranges> cached = ranges;
       Ranges found = cached == null ? null : cached.get();
       if (found == null) {
-        found = unite(roleNames);
+        found = mergeRoleRanges(roleNames);
         ranges = new SoftReference<>(found);
       }
       return found;
@@ -277,7 +277,7 @@ public final class AuthTable {
 
   private record Ranges(KeyRangeSet reads, KeyRangeSet writes) {}
 
-  private Ranges unite(List<String> roleNames) {
+  private Ranges mergeRoleRanges(List<String> roleNames) {
     List<KeyRange> reads = new ArrayList<>();
     List<KeyRange> writes = new ArrayList<>();
     for (String name : roleNames) {

@@ -22,7 +22,7 @@ public final class Authorizer {
 
   /** Finds the keys that are attached to a lease. */
   @FunctionalInterface
-  public interface LeaseKeys {
+  public interface AttachedKeys {
     /**
      * Returns whether all of a lease's keys pass a test, stopping at the first failure. A lease
      * that does not exist has no keys.
@@ -52,7 +52,7 @@ public final class Authorizer {
    * @param leaseKeys called for each lease in the access, unless the caller has the root role
    */
   public static @Nullable WireError check(
-      AuthTable auth, Caller caller, Access access, LeaseKeys leaseKeys) {
+      AuthTable auth, Caller caller, Access access, AttachedKeys leaseKeys) {
     if (!auth.enabled()) {
       return null;
     }
@@ -108,7 +108,7 @@ public final class Authorizer {
   }
 
   private static @Nullable WireError checkKeys(
-      AuthTable auth, Caller caller, Access access, LeaseKeys leaseKeys) {
+      AuthTable auth, Caller caller, Access access, AttachedKeys leaseKeys) {
     String user = caller.user();
     if (user.isEmpty()) {
       return EtcdError.USER_EMPTY;
@@ -143,7 +143,7 @@ public final class Authorizer {
       this.user = user;
     }
 
-    boolean permits(Access access, LeaseKeys leaseKeys) {
+    boolean permits(Access access, AttachedKeys leaseKeys) {
       Predicate<KeyRange> mayRead = range -> auth.mayRead(user, range);
       Predicate<KeyRange> mayWrite = range -> auth.mayWrite(user, range);
       return access.reads().stream().allMatch(mayRead)
@@ -152,7 +152,7 @@ public final class Authorizer {
           && permits(access.leasesWritten(), leaseKeys, mayWrite);
     }
 
-    private boolean permits(List<Long> leaseIds, LeaseKeys leaseKeys, Predicate<KeyRange> may) {
+    private boolean permits(List<Long> leaseIds, AttachedKeys leaseKeys, Predicate<KeyRange> may) {
       Predicate<byte[]> test =
           key -> {
             foundAttached = true;

@@ -17,7 +17,7 @@ public record Caller(String user, long authRevision) {
    * Returns a caller whose credentials never become outdated when users or roles change. Its
    * permissions are still checked.
    */
-  public static Caller timeless(String user) {
+  public static Caller neverOutdated(String user) {
     return new Caller(user, -1);
   }
 

@@ -30,8 +30,8 @@ public final class AlarmTable {
 
   private AlarmTable(PersistentTree<AlarmMember> alarms) {
     this.alarms = alarms;
-    this.noSpace = holds(alarms, AlarmType.NOSPACE);
-    this.corrupt = holds(alarms, AlarmType.CORRUPT);
+    this.noSpace = containsType(alarms, AlarmType.NOSPACE);
+    this.corrupt = containsType(alarms, AlarmType.CORRUPT);
   }
 
   /** Reads all alarms from an engine. */
@@ -121,7 +121,7 @@ public final class AlarmTable {
     return new AlarmTable(alarms.remove(key(alarm)));
   }
 
-  private static boolean holds(PersistentTree<AlarmMember> alarms, AlarmType type) {
+  private static boolean containsType(PersistentTree<AlarmMember> alarms, AlarmType type) {
     TreeCursor<AlarmMember> cursor = alarms.cursor();
     while (cursor.next()) {
       if (cursor.value().getAlarm() == type) {

@@ -38,9 +38,9 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>The chain shows that members made the same changes, and the sums show what is actually stored.
- * {@link #content} recomputes the sums from an engine in one full scan, and the verifier does so in
- * slices. {@code LEASE_KEY} rows are not hashed, because they can be derived from the leases of
- * live keys.
+ * {@link #computeSums} recomputes the sums from an engine in one full scan, and the verifier does
+ * so in slices. {@code LEASE_KEY} rows are not hashed, because they can be derived from the leases
+ * of live keys.
  *
  * <p>Every engine commit stores the hash in the {@code state-hash} row of {@link Table#META}:
  *
@@ -58,7 +58,7 @@ public final class StateHash {
    * The version of the hash algorithm. Increment it whenever the same history would produce a
    * different hash.
    */
-  public static final int CONSTRUCTION = 2;
+  public static final int HASH_VERSION = 2;
 
   /** The number of log entries between checkpoints. */
   public static final int CHECKPOINT_ENTRIES = 1_024;
@@ -73,7 +73,7 @@ public final class StateHash {
    * The number of checkpoints kept in memory. It must cover the seconds until they are compared,
    * even at the highest write rate.
    */
-  static final int REMEMBERED_CHECKPOINTS = 1_024;
+  static final int RETAINED_CHECKPOINTS = 1_024;
 
   private static final byte[] ROW = "state-hash".getBytes(StandardCharsets.US_ASCII);
   private static final int HEAD_BYTES = 1 + 3 * Long.BYTES;
@@ -85,7 +85,9 @@ public final class StateHash {
   private static final long ROW_DELETE = 4;
   private static final long COMPACT = 5;
 
-  /** The <b>live</b> and <b>rows</b> sums, which {@link #content} can recompute from a store. */
+  /**
+   * The <b>live</b> and <b>rows</b> sums, which {@link #computeSums} can recompute from a store.
+   */
   public record Sums(long live, long rows) {}
 
   private final Digest digest = new Digest();
@@ -118,12 +120,12 @@ public final class StateHash {
     }
     Check.that(row.length >= HEAD_BYTES, "state hash row size (M15)", row.length);
     ByteBuffer fields = ByteBuffer.wrap(row);
-    Check.that(fields.get() == CONSTRUCTION, "state hash has another version (M15)", row[0]);
+    Check.that(fields.get() == HASH_VERSION, "state hash has another version (M15)", row[0]);
     hash.writes = fields.getLong();
     hash.live = fields.getLong();
     hash.rows = fields.getLong();
     while (fields.hasRemaining()) {
-      hash.remember(new Checkpoint(fields.getLong(), fields.getLong()));
+      hash.addCheckpoint(new Checkpoint(fields.getLong(), fields.getLong()));
     }
     return hash;
   }
@@ -136,12 +138,12 @@ public final class StateHash {
   /** Returns a state's stored sums, or null if it has no hash of the current version. */
   public static @Nullable Sums storedSums(VersionReader reader) {
     byte[] row = reader.tableGet(Table.META, ROW);
-    boolean known = row != null && row.length >= HEAD_BYTES && row[0] == CONSTRUCTION;
+    boolean known = row != null && row.length >= HEAD_BYTES && row[0] == HASH_VERSION;
     return known ? restore(reader).sums() : null;
   }
 
   /** Computes the sums of a reader's latest state with a full scan. */
-  public static Sums content(VersionReader reader) {
+  public static Sums computeSums(VersionReader reader) {
     Digest digest = new Digest();
     long live = 0;
     try (VersionCursor at = reader.range(new byte[] {0}, null, Long.MAX_VALUE)) {
@@ -275,8 +277,8 @@ public final class StateHash {
    * Recomputes the sums from a store that was bulk loaded. The chain continues from the loaded
    * changes, so members that load the same backup have the same hash.
    */
-  public void recount(VersionReader loaded) {
-    Sums sums = content(loaded);
+  public void recomputeSums(VersionReader loaded) {
+    Sums sums = computeSums(loaded);
     live = sums.live();
     rows = sums.rows();
   }
@@ -290,9 +292,9 @@ public final class StateHash {
   }
 
   /** Called after each applied entry; takes a checkpoint if one is due. */
-  public void applied(long index, long revision, long compactRevision) {
+  public void onApplied(long index, long revision, long compactRevision) {
     if (known && index % CHECKPOINT_ENTRIES == 0) {
-      remember(new Checkpoint(index, value(revision, compactRevision)));
+      addCheckpoint(new Checkpoint(index, value(revision, compactRevision)));
     }
   }
 
@@ -301,8 +303,8 @@ public final class StateHash {
     return checkpoints;
   }
 
-  private void remember(Checkpoint checkpoint) {
-    List<Checkpoint> extended = new ArrayList<>(newest(REMEMBERED_CHECKPOINTS - 1));
+  private void addCheckpoint(Checkpoint checkpoint) {
+    List<Checkpoint> extended = new ArrayList<>(newest(RETAINED_CHECKPOINTS - 1));
     extended.add(checkpoint);
     checkpoints = Collections.unmodifiableList(extended);
   }
@@ -318,7 +320,7 @@ public final class StateHash {
     }
     List<Checkpoint> stored = newest(STORED_CHECKPOINTS);
     ByteBuffer fields = ByteBuffer.allocate(HEAD_BYTES + stored.size() * 2 * Long.BYTES);
-    fields.put((byte) CONSTRUCTION).putLong(writes).putLong(live).putLong(rows);
+    fields.put((byte) HASH_VERSION).putLong(writes).putLong(live).putLong(rows);
     for (Checkpoint checkpoint : stored) {
       fields.putLong(checkpoint.index()).putLong(checkpoint.hash());
     }

@@ -64,7 +64,7 @@ public final class LeaseRows {
   }
 
   /** Returns the value of an {@link #attachment} row, which is empty. */
-  public static byte[] nothing() {
+  public static byte[] emptyValue() {
     return NOTHING;
   }
 
@@ -111,14 +111,15 @@ public final class LeaseRows {
    */
   public static TableCursor attachments(
       VersionReader reader, long leaseId, byte[] from, byte @Nullable [] to) {
-    return reader.tableScan(Table.LEASE_KEY, attachment(leaseId, from), end(leaseId, to));
+    return reader.tableScan(
+        Table.LEASE_KEY, attachment(leaseId, from), attachmentsEnd(leaseId, to));
   }
 
   /**
    * Returns the exclusive end of a lease's attachment rows for keys below {@code userKey}. Null
    * means unbounded, both as the argument and as the result.
    */
-  public static byte @Nullable [] end(long leaseId, byte @Nullable [] userKey) {
+  public static byte @Nullable [] attachmentsEnd(long leaseId, byte @Nullable [] userKey) {
     if (userKey != null) {
       return attachment(leaseId, userKey);
     }

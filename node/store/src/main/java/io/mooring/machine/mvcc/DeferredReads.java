@@ -72,7 +72,7 @@ public final class DeferredReads {
   }
 
   /** Records a change that is visible to the command's later operations. */
-  void changed(KeyRange keys, @Nullable Version put) {
+  void recordChange(KeyRange keys, @Nullable Version put) {
     changes.add(new Change(keys, put));
   }
 

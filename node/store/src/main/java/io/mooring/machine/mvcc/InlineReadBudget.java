@@ -33,17 +33,17 @@ public final class InlineReadBudget {
 
   /**
    * Returns {@link #small} if a caller on this member is waiting for the response, and otherwise
-   * {@link #unwanted}.
+   * {@link #noCaller}.
    */
   public static InlineReadBudget of(boolean hasCaller) {
-    return hasCaller ? small() : unwanted();
+    return hasCaller ? small() : noCaller();
   }
 
   /**
    * Returns the budget for a command with no waiting caller. Nothing is read, so the response is
    * unusable.
    */
-  public static InlineReadBudget unwanted() {
+  public static InlineReadBudget noCaller() {
     return new InlineReadBudget(false, true, 0, 0);
   }
 
@@ -78,7 +78,7 @@ public final class InlineReadBudget {
   }
 
   /** Returns whether a caller is waiting for the response. */
-  boolean wanted() {
+  boolean hasCaller() {
     return wanted;
   }
 
@@ -88,7 +88,7 @@ public final class InlineReadBudget {
   }
 
   /** Charges one key-value to the budget. */
-  void take(long keyValueBytes) {
+  void charge(long keyValueBytes) {
     if (bounded) {
       keysLeft--;
       bytesLeft -= keyValueBytes;

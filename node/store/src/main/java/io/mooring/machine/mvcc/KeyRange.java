@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public record KeyRange(byte[] from, byte @Nullable [] to, boolean point) {
 
   /** An empty range. */
-  static final KeyRange NOTHING = new KeyRange(new byte[] {0}, new byte[] {0}, false);
+  static final KeyRange EMPTY = new KeyRange(new byte[] {0}, new byte[] {0}, false);
 
   /** Returns the range for a request's {@code key} and {@code range_end}. */
   public static KeyRange of(ByteString key, ByteString rangeEnd) {

@@ -53,7 +53,7 @@ public final class KeyWriter {
    * have used only one sub revision, because the real count is needed only if another change
    * follows.
    */
-  private @Nullable LongSupplier hiddenKeys;
+  private @Nullable LongSupplier hiddenKeyCount;
 
   /**
    * Creates the writer for one revision.
@@ -122,7 +122,7 @@ public final class KeyWriter {
    */
   public @Nullable PutResponse put(PutRequest request, InlineReadBudget budget) {
     byte[] key = request.getKey().toByteArray();
-    boolean prevKv = request.getPrevKv() && budget.wanted();
+    boolean prevKv = request.getPrevKv() && budget.hasCaller();
     boolean prevKvNow = prevKv && budget.available();
     boolean keepsOld = request.getIgnoreValue() || request.getIgnoreLease();
     boolean withPayload = prevKvNow || request.getIgnoreValue() || sink.wantsPrevious();
@@ -152,7 +152,7 @@ public final class KeyWriter {
       return null;
     }
     byte[] payload = payload(previous);
-    budget.take(payload.length);
+    budget.charge(payload.length);
     return PutResponse.newBuilder().setPrevKv(KeyValueCodec.parse(payload)).build();
   }
 
@@ -170,11 +170,11 @@ public final class KeyWriter {
     KeyRange keys = KeyRange.of(request.getKey(), request.getRangeEnd());
     if (!keys.point()
         && batch instanceof RangeTombstoneEngine.Batch preview
-        && hide(preview, preview.largeRange(keys))) {
+        && tryWriteRangeTombstone(preview, preview.largeRange(keys))) {
       return response.build();
     }
     KeyRange rest = keys;
-    boolean prevKv = request.getPrevKv() && budget.wanted();
+    boolean prevKv = request.getPrevKv() && budget.hasCaller();
     boolean prevKvNow = prevKv && budget.available();
     long deleted = 0;
     boolean more = true;
@@ -187,7 +187,7 @@ public final class KeyWriter {
         if (prevKvNow) {
           byte[] payload = payload(version);
           response.addPrevKvs(KeyValueCodec.parse(payload));
-          budget.take(payload.length);
+          budget.charge(payload.length);
         }
       }
       if (!prevKvNow) {
@@ -197,7 +197,7 @@ public final class KeyWriter {
       rest = more ? rest.after(page.get(page.size() - 1).key()) : rest;
     }
     if (deferred != null && deleted > 0) {
-      deferred.changed(keys, null);
+      deferred.recordChange(keys, null);
     }
     return prevKv && !prevKvNow && deleted > 0 ? null : response.setDeleted(deleted).build();
   }
@@ -210,7 +210,7 @@ public final class KeyWriter {
    */
   public void deleteAttached(long leaseId, List<byte[]> first, boolean more) {
     if (batch instanceof RangeTombstoneEngine.Batch preview
-        && hide(preview, preview.largeLease(leaseId))) {
+        && tryWriteRangeTombstone(preview, preview.largeLease(leaseId))) {
       return;
     }
     List<byte[]> page = first;
@@ -227,17 +227,18 @@ public final class KeyWriter {
   }
 
   /** Writes a range tombstone unless {@code target} is null, and returns whether it did. */
-  private boolean hide(RangeTombstoneEngine.Batch preview, @Nullable DeleteTarget target) {
+  private boolean tryWriteRangeTombstone(
+      RangeTombstoneEngine.Batch preview, @Nullable DeleteTarget target) {
     if (target != null) {
-      hiddenKeys = preview.hide(nextRevision(), target);
+      hiddenKeyCount = preview.writeRangeTombstone(nextRevision(), target);
     }
     return target != null;
   }
 
   private Revision nextRevision() {
-    if (hiddenKeys != null) {
-      nextSub += Math.toIntExact(hiddenKeys.getAsLong() - 1);
-      hiddenKeys = null;
+    if (hiddenKeyCount != null) {
+      nextSub += Math.toIntExact(hiddenKeyCount.getAsLong() - 1);
+      hiddenKeyCount = null;
     }
     return new Revision(baseRevision + 1, nextSub++);
   }
@@ -256,7 +257,7 @@ public final class KeyWriter {
     batch.put(at, key, create, version, leaseId, payload);
     Version written = new Version(key, create, main, at.sub(), version, leaseId, payload);
     if (deferred != null) {
-      deferred.changed(KeyRange.of(key, ByteString.EMPTY), written);
+      deferred.recordChange(KeyRange.of(key, ByteString.EMPTY), written);
     }
     hash.put(previous, written);
     sink.put(main, key, payload, before, previous == null || sink.wantsPrevious());
@@ -295,7 +296,7 @@ public final class KeyWriter {
       batch.tableDelete(Table.LEASE_KEY, LeaseRows.attachment(oldLease, key));
     }
     if (newLease != 0) {
-      batch.tablePut(Table.LEASE_KEY, LeaseRows.attachment(newLease, key), LeaseRows.nothing());
+      batch.tablePut(Table.LEASE_KEY, LeaseRows.attachment(newLease, key), LeaseRows.emptyValue());
       onAttached.accept(newLease);
     }
   }

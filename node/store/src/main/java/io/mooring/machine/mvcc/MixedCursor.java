@@ -21,7 +21,7 @@ abstract class MixedCursor implements ChangeCursor {
    * Positions this cursor at an engine cursor's current version. Always returns true, so that
    * {@link #next} can return the result.
    */
-  final boolean show(VersionCursor cursor) {
+  final boolean moveTo(VersionCursor cursor) {
     stored = cursor;
     onHeap = null;
     return true;
@@ -31,7 +31,7 @@ abstract class MixedCursor implements ChangeCursor {
    * Positions this cursor at a heap version, which must include its payload. Always returns true,
    * so that {@link #next} can return the result.
    */
-  final boolean show(Version version) {
+  final boolean moveTo(Version version) {
     onHeap = version;
     return true;
   }

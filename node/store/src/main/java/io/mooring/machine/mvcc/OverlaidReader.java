@@ -81,7 +81,7 @@ final class OverlaidReader implements VersionReader {
   }
 
   /** Returns whether a change hides the stored version of a key. */
-  private boolean covers(byte[] key) {
+  private boolean isShadowed(byte[] key) {
     if (puts.containsKey(key)) {
       return true;
     }
@@ -98,7 +98,7 @@ final class OverlaidReader implements VersionReader {
   public @Nullable Version get(byte[] key, long atRevision, boolean withPayload) {
     Check.that(atRevision == revision, "the changes belong to another revision", atRevision);
     Version put = puts.get(key);
-    return put != null || covers(key) ? put : reader.get(key, revision, withPayload);
+    return put != null || isShadowed(key) ? put : reader.get(key, revision, withPayload);
   }
 
   @Override
@@ -152,14 +152,14 @@ final class OverlaidReader implements VersionReader {
       byte[] key = storedKey;
       Version first = put;
       atPut = first != null && (key == null || Arrays.compareUnsigned(first.key(), key) < 0);
-      return atPut ? show(Check.present(first, "no put")) : key != null && show(stored);
+      return atPut ? moveTo(Check.present(first, "no put")) : key != null && moveTo(stored);
     }
 
     private void nextStored() {
       storedKey = null;
       while (storedKey == null && stored.next()) {
         byte[] key = Buffers.toArray(stored.key());
-        storedKey = covers(key) ? null : key;
+        storedKey = isShadowed(key) ? null : key;
       }
     }
 

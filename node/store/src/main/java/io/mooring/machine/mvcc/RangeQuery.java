@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * @param limit the maximum number of key-values in the response, or 0 for no limit
  * @param countOnly whether to return only the count, which ignores the limit and filters
  * @param keysOnly whether to omit values
- * @param leaseShown whether a {@code keysOnly} response includes leases. Unless it sorts by value,
- *     etcd 3.7 serves such a range from its index, which has no leases
- * @param counted whether the response needs the count. The pages of a streamed range do not
+ * @param includesLease whether a {@code keysOnly} response includes leases. Unless it sorts by
+ *     value, etcd 3.7 serves such a range from its index, which has no leases
+ * @param needsCount whether the response needs the count. The pages of a streamed range do not
  * @param order the requested sort order
  * @param target the requested sort target
  * @param filter the bounds on mod and create revisions
@@ -34,8 +34,8 @@ public record RangeQuery(
     long limit,
     boolean countOnly,
     boolean keysOnly,
-    boolean leaseShown,
-    boolean counted,
+    boolean includesLease,
+    boolean needsCount,
     SortOrder order,
     SortTarget target,
     Filter filter) {
@@ -111,7 +111,7 @@ public record RangeQuery(
         pageLimit,
         false,
         keysOnly,
-        leaseShown,
+        includesLease,
         false,
         SortOrder.NONE,
         SortTarget.KEY,
@@ -122,7 +122,7 @@ public record RangeQuery(
    * Returns the error if a revision cannot be read, or null if it can. For requests outside
    * transactions, where 0 or less means the latest revision.
    */
-  public static @Nullable WireError refuseRevision(
+  public static @Nullable WireError checkRevision(
       long requested, long currentRevision, long compactRevision) {
     if (requested > currentRevision) {
       return EtcdError.FUTURE_REVISION;
@@ -148,7 +148,7 @@ public record RangeQuery(
    * Runs a single-key query on a version that has already been read. {@code version} is null if the
    * key does not exist.
    */
-  public RangeResult answerPoint(@Nullable Version version, RangeSink sink) {
+  public RangeResult runPoint(@Nullable Version version, RangeSink sink) {
     if (version == null) {
       return new RangeResult(0, false);
     }
@@ -202,7 +202,7 @@ public record RangeQuery(
         at.createRevision(),
         at.modRevision(),
         at.version(),
-        leaseShown ? at.leaseId() : 0);
+        includesLease ? at.leaseId() : 0);
   }
 
   /** Returns a version's encoding for the response. */
@@ -216,6 +216,6 @@ public record RangeQuery(
         version.createRevision(),
         version.modRevision(),
         version.version(),
-        leaseShown ? version.leaseId() : 0);
+        includesLease ? version.leaseId() : 0);
   }
 }

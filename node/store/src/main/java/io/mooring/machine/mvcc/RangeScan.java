@@ -122,7 +122,7 @@ public final class RangeScan implements AutoCloseable {
     KeyRange keys = query.keys();
     if (keys.point()) {
       Version version = reader.get(keys.from(), atRevision, query.wantsPayload());
-      scanned = query.answerPoint(version, this::deliver).count();
+      scanned = query.runPoint(version, this::deliver).count();
       phase = Phase.DONE;
       return;
     }
@@ -173,10 +173,10 @@ public final class RangeScan implements AutoCloseable {
       more = sorter.finish();
       phase = Phase.EMIT;
       if (whole) {
-        uncounted = KeyRange.NOTHING;
+        uncounted = KeyRange.EMPTY;
       }
     } else {
-      phase = whole || !query.counted() ? Phase.DONE : Phase.COUNT;
+      phase = whole || !query.needsCount() ? Phase.DONE : Phase.COUNT;
     }
   }
 
@@ -186,7 +186,7 @@ public final class RangeScan implements AutoCloseable {
     while (keysLeft > 0 && bytesLeft > 0) {
       Version next = sorted.poll();
       if (next == null) {
-        boolean counted = uncounted == KeyRange.NOTHING || !query.counted();
+        boolean counted = uncounted == KeyRange.EMPTY || !query.needsCount();
         phase = counted ? Phase.DONE : Phase.COUNT;
         return;
       }

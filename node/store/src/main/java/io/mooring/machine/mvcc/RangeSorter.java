@@ -83,7 +83,7 @@ final class RangeSorter {
   void add(VersionCursor at) {
     offered++;
     Item worst = best.size() < keep ? ceiling : best.peek();
-    if ((worst != null && cannotEnter(at, worst)) || (after != null && isBefore(at, after))) {
+    if ((worst != null && sortsAfter(at, worst)) || (after != null && sortsBefore(at, after))) {
       return;
     }
     Item item = item(at);
@@ -164,11 +164,11 @@ final class RangeSorter {
   }
 
   /** A quick rejection test that compares only numbers, so that nothing has to be copied. */
-  private boolean cannotEnter(VersionCursor at, Item worst) {
+  private boolean sortsAfter(VersionCursor at, Item worst) {
     return compareNumbers(at, worst) > 0;
   }
 
-  private boolean isBefore(VersionCursor at, Item item) {
+  private boolean sortsBefore(VersionCursor at, Item item) {
     return compareNumbers(at, item) < 0;
   }
 

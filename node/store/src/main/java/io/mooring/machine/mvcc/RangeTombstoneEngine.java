@@ -117,7 +117,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
     Root seen = root;
     Snapshot stored = base.snapshot();
     boolean caughtUp = stored.state().appliedIndex() >= seen.state().appliedIndex();
-    return caughtUp ? stored : new Frozen(stored, seen);
+    return caughtUp ? stored : new RootSnapshot(stored, seen);
   }
 
   @Override
@@ -136,7 +136,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
     Version version = stored.version();
     RangeTombstones later =
         seen.tombstones().between(RangeTombstoneReader.endOf(storedRevision), before);
-    return later.hide(key, version == null ? 0 : version.leaseId()) ? Peek.ABSENT : stored;
+    return later.hides(key, version == null ? 0 : version.leaseId()) ? Peek.ABSENT : stored;
   }
 
   /** Does nothing, because the thread that writes to the base engine also maintains it. */
@@ -207,11 +207,11 @@ public final class RangeTombstoneEngine implements MvccEngine {
   }
 
   /** A snapshot of one {@link Root}. */
-  private static class Frozen extends RangeTombstoneReader implements Snapshot {
+  private static class RootSnapshot extends RangeTombstoneReader implements Snapshot {
     private final Snapshot stored;
     private final Root seen;
 
-    Frozen(Snapshot stored, Root seen) {
+    RootSnapshot(Snapshot stored, Root seen) {
       super(stored);
       this.stored = stored;
       this.seen = seen;
@@ -249,14 +249,14 @@ public final class RangeTombstoneEngine implements MvccEngine {
   }
 
   /** A write batch, whose reads see one {@link Root} plus the batch's own changes. */
-  public final class Batch extends Frozen implements WriteBatch {
+  public final class Batch extends RootSnapshot implements WriteBatch {
     private final List<DeleteTarget> large;
     private final TreeEditor<Change> newest;
     private final ChangeWindow.Appender<Change> history;
     private final TreeEditor<TableRow> tables;
     private RangeTombstones tombstones;
     private @Nullable KeyRange changed;
-    private boolean hid;
+    private boolean hasRangeTombstone;
     private boolean open = true;
 
     private Batch(Snapshot stored, Root seen, List<DeleteTarget> large) {
@@ -295,9 +295,9 @@ public final class RangeTombstoneEngine implements MvccEngine {
      * @return a function that counts the keys that were in the target's range; valid while the
      *     batch is open
      */
-    LongSupplier hide(Revision at, DeleteTarget target) {
+    LongSupplier writeRangeTombstone(Revision at, DeleteTarget target) {
       tombstones = tombstones.with(new Tombstone(target, at));
-      hid = true;
+      hasRangeTombstone = true;
       include(target.range());
       return () -> count(target.range(), at);
     }
@@ -310,8 +310,8 @@ public final class RangeTombstoneEngine implements MvccEngine {
      * Returns a range that contains every key changed by the batch, or null if the batch has
      * written no range tombstone.
      */
-    public @Nullable KeyRange hiddenChanges() {
-      return hid ? changed : null;
+    public @Nullable KeyRange changedRange() {
+      return hasRangeTombstone ? changed : null;
     }
 
     @Override

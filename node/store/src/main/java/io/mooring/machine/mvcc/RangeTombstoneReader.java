@@ -70,7 +70,7 @@ abstract class RangeTombstoneReader implements VersionReader {
      */
     boolean isAlive(RangeTombstones tombstones, Revision before) {
       return !tombstone()
-          && !tombstones.between(new Revision(main, sub), before).hide(key, leaseId);
+          && !tombstones.between(new Revision(main, sub), before).hides(key, leaseId);
     }
 
     /** Returns whether the key already existed when it was first changed after a main revision. */
@@ -129,7 +129,7 @@ abstract class RangeTombstoneReader implements VersionReader {
    * Returns the range tombstones that precede {@code before} and that the base engine has not
    * applied yet.
    */
-  private RangeTombstones overBase(Revision before) {
+  private RangeTombstones unappliedTombstones(Revision before) {
     return tombstones().between(endOf(baseRevision), before);
   }
 
@@ -143,12 +143,12 @@ abstract class RangeTombstoneReader implements VersionReader {
     if (change != null) {
       return change.isAlive(tombstones(), before) ? change.whole : null;
     }
-    return stored(key, overBase(before), withPayload);
+    return stored(key, unappliedTombstones(before), withPayload);
   }
 
   private @Nullable Version stored(byte[] key, RangeTombstones later, boolean withPayload) {
-    Version version = later.hide(key, 0) ? null : base.get(key, baseRevision, withPayload);
-    return version == null || later.hide(key, version.leaseId()) ? null : version;
+    Version version = later.hides(key, 0) ? null : base.get(key, baseRevision, withPayload);
+    return version == null || later.hides(key, version.leaseId()) ? null : version;
   }
 
   @Override
@@ -173,7 +173,7 @@ abstract class RangeTombstoneReader implements VersionReader {
    * Counts the keys in a range immediately before a revision that the base engine has not reached.
    */
   final long count(KeyRange keys, Revision before) {
-    RangeTombstones later = overBase(before);
+    RangeTombstones later = unappliedTombstones(before);
     long[] revoked = later.leaseIds();
     long count = 0;
     for (KeyRange part : later.outsideRanges(keys)) {
@@ -192,7 +192,7 @@ abstract class RangeTombstoneReader implements VersionReader {
         // Only the base engine knows which lease a stored key has.
         boolean counted =
             revoked.length == 0
-                ? !later.hide(change.key, 0) && change.existedAfter(baseRevision)
+                ? !later.hides(change.key, 0) && change.existedAfter(baseRevision)
                 : stored(change.key, later, false) != null;
         count += (change.isAlive(tombstones(), before) ? 1 : 0) - (counted ? 1 : 0);
       }
@@ -211,7 +211,8 @@ abstract class RangeTombstoneReader implements VersionReader {
     if (row != null) {
       return valueOf(table, row);
     }
-    boolean detached = detaching(table, key, overBase(endOf(Long.MAX_VALUE))) != null;
+    boolean detached =
+        findDetachingDelete(table, key, unappliedTombstones(endOf(Long.MAX_VALUE))) != null;
     return detached ? null : base.tableGet(table, key);
   }
 
@@ -222,16 +223,17 @@ abstract class RangeTombstoneReader implements VersionReader {
 
   private byte @Nullable [] valueOf(Table table, TableRow row) {
     RangeTombstones later = tombstones().skip(row.earlierTombstones());
-    return detaching(table, row.key(), later) == null ? row.value() : null;
+    return findDetachingDelete(table, row.key(), later) == null ? row.value() : null;
   }
 
   /**
    * For a row that attaches a key to a lease, returns the delete that removed it (L1). Returns null
    * if there is none.
    */
-  private static @Nullable DeleteTarget detaching(Table table, byte[] row, RangeTombstones later) {
+  private static @Nullable DeleteTarget findDetachingDelete(
+      Table table, byte[] row, RangeTombstones later) {
     return table == Table.LEASE_KEY
-        ? later.hiding(LeaseRows.attachedKey(row), LeaseRows.attachedLease(row))
+        ? later.findHidingTarget(LeaseRows.attachedKey(row), LeaseRows.attachedLease(row))
         : null;
   }
 
@@ -251,7 +253,7 @@ abstract class RangeTombstoneReader implements VersionReader {
     Versions(KeyRange keys, Revision before, Function<KeyRange, VersionCursor> openStored) {
       this.before = before;
       this.openStored = openStored;
-      later = overBase(before);
+      later = unappliedTombstones(before);
       changed = newest().cursor(keys.from(), keys.to());
       parts = later.outsideRanges(keys).iterator();
       change = nextChange();
@@ -267,14 +269,14 @@ abstract class RangeTombstoneReader implements VersionReader {
         if (first != null && order <= 0) {
           change = nextChange();
           if (first.isAlive(tombstones(), before)) {
-            return show(first.whole);
+            return moveTo(first.whole);
           }
         } else if (key == null) {
           return false;
         } else {
           VersionCursor at = Check.present(stored, "a key without its cursor");
-          if (at.leaseId() == 0 || !later.hide(key, at.leaseId())) {
-            return show(at);
+          if (at.leaseId() == 0 || !later.hides(key, at.leaseId())) {
+            return moveTo(at);
           }
         }
       }
@@ -324,7 +326,7 @@ abstract class RangeTombstoneReader implements VersionReader {
     @Override
     public boolean next() {
       return rows.next()
-          && show(new Version(LeaseRows.attachedKey(rows.key()), 0, 0, 0, 1, leaseId, NO_BYTES));
+          && moveTo(new Version(LeaseRows.attachedKey(rows.key()), 0, 0, 0, 1, leaseId, NO_BYTES));
     }
 
     @Override
@@ -366,7 +368,7 @@ abstract class RangeTombstoneReader implements VersionReader {
     @Override
     public boolean next() {
       if (stored != null && stored.next()) {
-        return show(stored);
+        return moveTo(stored);
       }
       boolean more = position < onHeap.size() && onHeap.at(position).main <= toMain;
       while (!deletes.isEmpty()) {
@@ -379,7 +381,7 @@ abstract class RangeTombstoneReader implements VersionReader {
         }
         deletes.remove();
       }
-      return more && show(onHeap.at(position++).whole);
+      return more && moveTo(onHeap.at(position++).whole);
     }
 
     private boolean nextKeyOf(Tombstone delete) {
@@ -400,7 +402,7 @@ abstract class RangeTombstoneReader implements VersionReader {
         if (!target.isLease() || keys.leaseId() == target.leaseId()) {
           int sub = nextSub++;
           if (main > from.main() || sub >= from.sub()) {
-            return show(tombstoneOf(Buffers.toArray(keys.key()), main, sub));
+            return moveTo(tombstoneOf(Buffers.toArray(keys.key()), main, sub));
           }
         }
       }
@@ -424,7 +426,7 @@ abstract class RangeTombstoneReader implements VersionReader {
   private final class TableRows implements TableCursor {
     private final Table table;
     private final byte @Nullable [] to;
-    private final RangeTombstones later = overBase(endOf(Long.MAX_VALUE));
+    private final RangeTombstones later = unappliedTombstones(endOf(Long.MAX_VALUE));
     private final TreeCursor<TableRow> written;
     private TableCursor stored;
     private @Nullable TableRow writtenRow;
@@ -476,12 +478,12 @@ abstract class RangeTombstoneReader implements VersionReader {
     private byte @Nullable [] nextStoredKey() {
       while (stored.next()) {
         byte[] row = stored.key();
-        DeleteTarget delete = detaching(table, row, later);
+        DeleteTarget delete = findDetachingDelete(table, row, later);
         if (delete == null) {
           return row;
         }
         byte[] lastKey = delete.isLease() ? null : delete.range().to();
-        byte[] behind = LeaseRows.end(LeaseRows.attachedLease(row), lastKey);
+        byte[] behind = LeaseRows.attachmentsEnd(LeaseRows.attachedLease(row), lastKey);
         if (behind == null || KeyRange.compareEnds(behind, to) >= 0) {
           return null;
         }

@@ -52,7 +52,7 @@ record RangeTombstones(List<Tombstone> all) {
    * Returns the target of the first tombstone that deletes a key, or null if none does. {@code
    * leaseId} is the key's lease, or 0 if it has none.
    */
-  @Nullable DeleteTarget hiding(byte[] key, long leaseId) {
+  @Nullable DeleteTarget findHidingTarget(byte[] key, long leaseId) {
     for (Tombstone tombstone : all) {
       if (tombstone.target().contains(key, leaseId)) {
         return tombstone.target();
@@ -61,8 +61,8 @@ record RangeTombstones(List<Tombstone> all) {
     return null;
   }
 
-  boolean hide(byte[] key, long leaseId) {
-    return hiding(key, leaseId) != null;
+  boolean hides(byte[] key, long leaseId) {
+    return findHidingTarget(key, leaseId) != null;
   }
 
   /** Returns the distinct IDs of the revoked leases. */

@@ -36,8 +36,8 @@ public final class TxnShape {
   }
 
   /** Returns whether either branch puts a key, at any depth. */
-  public static boolean puts(TxnRequest txn) {
-    return puts(txn.getSuccessList()) || puts(txn.getFailureList());
+  public static boolean hasPut(TxnRequest txn) {
+    return hasPut(txn.getSuccessList()) || hasPut(txn.getFailureList());
   }
 
   /**
@@ -57,22 +57,22 @@ public final class TxnShape {
    * Returns whether any operation in either branch, at any depth, may return the values of multiple
    * keys.
    */
-  public static boolean showsManyValues(TxnRequest txn) {
-    return showsManyValues(txn.getSuccessList()) || showsManyValues(txn.getFailureList());
+  public static boolean mayReturnManyValues(TxnRequest txn) {
+    return mayReturnManyValues(txn.getSuccessList()) || mayReturnManyValues(txn.getFailureList());
   }
 
   /** Returns whether a delete may return the values of multiple keys. */
-  public static boolean showsManyValues(DeleteRangeRequest delete) {
+  public static boolean mayReturnManyValues(DeleteRangeRequest delete) {
     return delete.getPrevKv() && !delete.getRangeEnd().isEmpty();
   }
 
-  private static boolean showsManyValues(List<RequestOp> ops) {
+  private static boolean mayReturnManyValues(List<RequestOp> ops) {
     for (RequestOp op : ops) {
       boolean many =
           switch (op.getRequestCase()) {
-            case REQUEST_RANGE -> showsManyValues(op.getRequestRange());
-            case REQUEST_DELETE_RANGE -> showsManyValues(op.getRequestDeleteRange());
-            case REQUEST_TXN -> showsManyValues(op.getRequestTxn());
+            case REQUEST_RANGE -> mayReturnManyValues(op.getRequestRange());
+            case REQUEST_DELETE_RANGE -> mayReturnManyValues(op.getRequestDeleteRange());
+            case REQUEST_TXN -> mayReturnManyValues(op.getRequestTxn());
             case REQUEST_PUT, REQUEST_NOT_SET -> false;
           };
       if (many) {
@@ -82,7 +82,7 @@ public final class TxnShape {
     return false;
   }
 
-  private static boolean showsManyValues(RangeRequest range) {
+  private static boolean mayReturnManyValues(RangeRequest range) {
     return !range.getRangeEnd().isEmpty() && !range.getCountOnly() && range.getLimit() != 1;
   }
 
@@ -104,9 +104,9 @@ public final class TxnShape {
     return true;
   }
 
-  private static boolean puts(List<RequestOp> ops) {
+  private static boolean hasPut(List<RequestOp> ops) {
     for (RequestOp op : ops) {
-      if (op.hasRequestPut() || (op.hasRequestTxn() && puts(op.getRequestTxn()))) {
+      if (op.hasRequestPut() || (op.hasRequestTxn() && hasPut(op.getRequestTxn()))) {
         return true;
       }
     }

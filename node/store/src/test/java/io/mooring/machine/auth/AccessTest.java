@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class AccessTest {
 
   private static final AuthTable ON =
-      AuthTable.OFF.with(AuthState.newBuilder().setEnabled(true).setRevision(1).build());
+      AuthTable.DISABLED.with(AuthState.newBuilder().setEnabled(true).setRevision(1).build());
 
   @Test
   void aTransactionAccessesBothBranchesComparesAndLeasesAtEveryDepth() {
@@ -53,25 +53,25 @@ class AccessTest {
     assertThat(shown(access.reads())).containsExactly("read", "compared..", "put");
     assertThat(shown(access.writes())).containsExactly("put", "d..e");
     assertThat(access.leasesWritten()).containsExactly(7L);
-    assertThat(access.need()).isEqualTo(Access.Need.PERMISSIONS);
+    assertThat(access.need()).isEqualTo(Access.Privilege.PERMISSIONS);
   }
 
   @Test
   void commandsHaveTheRightNeeds() {
     assertThat(need(Command.newBuilder().setCompaction(CompactionRequest.newBuilder())))
-        .isEqualTo(Access.Need.ROOT);
+        .isEqualTo(Access.Privilege.ROOT);
     assertThat(need(Command.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder())))
-        .isEqualTo(Access.Need.USER);
+        .isEqualTo(Access.Privilege.USER);
     assertThat(need(Command.newBuilder().setAlarm(AlarmRequest.newBuilder())))
-        .isEqualTo(Access.Need.USER);
+        .isEqualTo(Access.Privilege.USER);
     assertThat(
             need(
                 Command.newBuilder()
                     .setAlarm(
                         AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.ACTIVATE))))
-        .isEqualTo(Access.Need.ROOT);
+        .isEqualTo(Access.Privilege.ROOT);
     assertThat(need(Command.newBuilder().setExpireLeases(ExpireLeases.newBuilder())))
-        .isEqualTo(Access.Need.NOTHING);
+        .isEqualTo(Access.Privilege.NOTHING);
     Access revoke =
         Access.of(
             Command.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(5)).build());
@@ -81,14 +81,15 @@ class AccessTest {
   @Test
   void unknownAccessIsDenied() {
     Access access = Access.reading(new KeyRange(new byte[] {1}, null, true));
-    assertThat(Authorizer.check(AuthTable.OFF, Caller.ANONYMOUS, access)).isNull();
+    assertThat(Authorizer.check(AuthTable.DISABLED, Caller.ANONYMOUS, access)).isNull();
     assertThat(Authorizer.check(ON, Caller.ANONYMOUS, access)).isEqualTo(EtcdError.USER_EMPTY);
     assertThat(Authorizer.check(ON, new Caller("u", 1), access))
         .isEqualTo(EtcdError.PERMISSION_DENIED);
-    assertThat(Authorizer.check(ON, Caller.ANONYMOUS, Access.need(Access.Need.NOTHING))).isNull();
+    assertThat(Authorizer.check(ON, Caller.ANONYMOUS, Access.need(Access.Privilege.NOTHING)))
+        .isNull();
   }
 
-  private static Access.Need need(Command.Builder command) {
+  private static Access.Privilege need(Command.Builder command) {
     return Access.of(command.build()).need();
   }
 

@@ -20,7 +20,7 @@ import java.util.Arrays;
 public final class RowSort {
 
   /** Fewer rows than this are sorted by comparing their keys directly. */
-  private static final int FEW_ROWS = 8;
+  private static final int MIN_RADIX_ROWS = 8;
 
   /**
    * Limits the recursion depth for keys whose differences are spread thinly over their whole
@@ -29,11 +29,11 @@ public final class RowSort {
   private static final int MAX_ROUNDS = 32;
 
   private final HeapRow[] rows;
-  private final long[] numbers;
+  private final long[] sortKeys;
 
   private RowSort(HeapRow[] rows) {
     this.rows = rows;
-    numbers = new long[rows.length];
+    sortKeys = new long[rows.length];
   }
 
   /** Sorts rows by key in unsigned byte order. The sort is stable. */
@@ -42,26 +42,26 @@ public final class RowSort {
   }
 
   private void sort(int from, int to, int roundsLeft) {
-    if (to - from < FEW_ROWS || roundsLeft == 0) {
+    if (to - from < MIN_RADIX_ROWS || roundsLeft == 0) {
       sortByComparing(from, to);
       return;
     }
-    int offset = commonPrefix(from, to);
+    int offset = commonPrefixLength(from, to);
     for (int i = from; i < to; i++) {
-      numbers[i] = (long) KeyHead.of(rows[i].key, offset) << Integer.SIZE | (i - from);
+      sortKeys[i] = (long) KeyHead.of(rows[i].key, offset) << Integer.SIZE | (i - from);
     }
-    Arrays.sort(numbers, from, to);
-    if (sameDigit(from, to - 1)) {
+    Arrays.sort(sortKeys, from, to);
+    if (sameHead(from, to - 1)) {
       sortByComparing(from, to); // the keys are equal, or differ only in trailing zeros
       return;
     }
     HeapRow[] before = Arrays.copyOfRange(rows, from, to);
     for (int i = from; i < to; i++) {
-      rows[i] = before[(int) numbers[i]];
+      rows[i] = before[(int) sortKeys[i]];
     }
     for (int first = from, end; first < to; first = end) {
       end = first + 1;
-      while (end < to && sameDigit(first, end)) {
+      while (end < to && sameHead(first, end)) {
         end++;
       }
       sort(first, end, roundsLeft - 1);
@@ -74,11 +74,11 @@ public final class RowSort {
     }
   }
 
-  private boolean sameDigit(int left, int right) {
-    return numbers[left] >> Integer.SIZE == numbers[right] >> Integer.SIZE;
+  private boolean sameHead(int left, int right) {
+    return sortKeys[left] >> Integer.SIZE == sortKeys[right] >> Integer.SIZE;
   }
 
-  private int commonPrefix(int from, int to) {
+  private int commonPrefixLength(int from, int to) {
     byte[] first = rows[from].key;
     int length = first.length;
     for (int i = from + 1; i < to; i++) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Backlog {
 
-  private static final int FLUSH_PART = 2;
+  private static final int FLUSH_DIVISOR = 2;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition spaceFreed = lock.newCondition();
@@ -58,22 +58,22 @@ final class Backlog {
   private @Nullable EngineException failure;
 
   /** Runs one writer step on the calling thread. Null if the engine has its own writer thread. */
-  private final @Nullable Runnable writing;
+  private final @Nullable Runnable inlineWriter;
 
   private record NotDurable(long sequence, long appliedIndex, long heapBytes) {}
 
   /**
    * Creates an empty backlog.
    *
-   * @param writing runs one writer step for an engine without a writer thread; null otherwise
+   * @param inlineWriter runs one writer step for an engine without a writer thread; null otherwise
    */
   Backlog(
       long maxBytes,
       long maxEntries,
       OrderedProfile profile,
       long durableIndex,
-      @Nullable Runnable writing) {
-    this.writing = writing;
+      @Nullable Runnable inlineWriter) {
+    this.inlineWriter = inlineWriter;
     this.maxBytes = maxBytes;
     this.maxEntries = maxEntries;
     this.lingerNs = profile.lingerNs();
@@ -88,11 +88,11 @@ final class Backlog {
   void add(PendingCommit commit) {
     lock.lock();
     try {
-      while (failure == null && !notDurable.isEmpty() && full(commit)) {
+      while (failure == null && !notDurable.isEmpty() && isFull(commit)) {
         urgent = true;
         awaitWriter();
       }
-      throwFailure();
+      throwIfFailed();
       if (waiting.isEmpty()) {
         oldestWaitingNs = System.nanoTime();
       }
@@ -104,7 +104,7 @@ final class Backlog {
       notDurableBytes += commit.heapBytes();
       addedIndex = index;
       addedSequence = commit.sequence();
-      if (waiting.size() == 1 || batchReady()) {
+      if (waiting.size() == 1 || isBatchReady()) {
         workAdded.signal();
       }
     } finally {
@@ -115,20 +115,20 @@ final class Backlog {
   /** Wakes the writer and waits for it to make progress, or runs it inline if it has no thread. */
   @SuppressWarnings("WaitNotInLoop") // the callers loop
   private void awaitWriter() {
-    if (writing != null) {
-      writing.run();
+    if (inlineWriter != null) {
+      inlineWriter.run();
     } else {
       workAdded.signal();
       spaceFreed.awaitUninterruptibly();
     }
   }
 
-  private boolean full(PendingCommit commit) {
+  private boolean isFull(PendingCommit commit) {
     return notDurableBytes + commit.heapBytes() > maxBytes
         || commit.state().appliedIndex() - durableIndex > maxEntries;
   }
 
-  private boolean batchReady() {
+  private boolean isBatchReady() {
     return waitingRows >= readyRows || waitingBytes >= readyBytes;
   }
 
@@ -169,8 +169,8 @@ final class Backlog {
       unflushedBytes += bytes;
       boolean flushSoon =
           urgent
-              || unflushedBytes > maxBytes / FLUSH_PART
-              || addedIndex - flushedIndex > maxEntries / FLUSH_PART;
+              || unflushedBytes > maxBytes / FLUSH_DIVISOR
+              || addedIndex - flushedIndex > maxEntries / FLUSH_DIVISOR;
       if (flushSoon) {
         unflushedBytes = 0;
         flushedIndex = addedIndex;
@@ -192,7 +192,7 @@ final class Backlog {
         && !urgent
         && !mergeAwaited
         && settleRequest() == 0
-        && !batchReady()) {
+        && !isBatchReady()) {
       long nowNs = System.nanoTime();
       long leftNs = waitNs - (nowNs - startNs);
       if (!waiting.isEmpty()) {
@@ -213,7 +213,7 @@ final class Backlog {
   }
 
   /** Records that the store contains all commits up to this sequence number. Writer thread only. */
-  void written(long sequence) {
+  void markWritten(long sequence) {
     lock.lock();
     try {
       writtenSequence = sequence;
@@ -228,7 +228,7 @@ final class Backlog {
    *
    * @return the applied index that is now durable
    */
-  long durable(long sequence) {
+  long markDurable(long sequence) {
     lock.lock();
     try {
       while (!notDurable.isEmpty() && notDurable.element().sequence() <= sequence) {
@@ -257,7 +257,7 @@ final class Backlog {
         urgent = true;
         awaitWriter();
       }
-      throwFailure();
+      throwIfFailed();
     } finally {
       lock.unlock();
     }
@@ -274,7 +274,7 @@ final class Backlog {
       while (failure == null && mergeAwaited) {
         awaitWriter();
       }
-      throwFailure();
+      throwIfFailed();
     } finally {
       lock.unlock();
     }
@@ -288,7 +288,7 @@ final class Backlog {
   }
 
   /** Signals that the overlay is within its limit. Writer thread only. */
-  void merged() {
+  void markMerged() {
     lock.lock();
     try {
       mergeAwaited = false;
@@ -311,7 +311,7 @@ final class Backlog {
       while (failure == null && !closing && settledRequests < request) {
         awaitWriter();
       }
-      throwFailure();
+      throwIfFailed();
     } finally {
       lock.unlock();
     }
@@ -327,7 +327,7 @@ final class Backlog {
   }
 
   /** Completes all {@link #awaitSettled} requests up to the given number. Writer thread only. */
-  void settled(long request) {
+  void markSettled(long request) {
     lock.lock();
     try {
       settledRequests = request;
@@ -364,7 +364,7 @@ final class Backlog {
   }
 
   /** Whether the writer can exit, because the backlog has failed or is closed and empty. */
-  boolean finished() {
+  boolean isFinished() {
     lock.lock();
     try {
       return failure != null || (closing && waiting.isEmpty());
@@ -374,16 +374,16 @@ final class Backlog {
   }
 
   /** Throws the failure that stopped the writer, if any. */
-  void check() {
+  void checkNotFailed() {
     lock.lock();
     try {
-      throwFailure();
+      throwIfFailed();
     } finally {
       lock.unlock();
     }
   }
 
-  private void throwFailure() {
+  private void throwIfFailed() {
     EngineException cause = failure;
     if (cause != null) {
       throw new EngineException(cause.kind(), String.valueOf(cause.getMessage()), cause);

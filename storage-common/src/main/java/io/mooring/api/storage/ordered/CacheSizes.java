@@ -15,13 +15,13 @@ record CacheSizes(long rowBytes, long filterBytes, long metadataBytes) {
    * A member reserves its heap size divided by this number, or half of the {@code cache-bytes}
    * option.
    */
-  private static final int HEAP_PART = 32;
+  private static final int HEAP_DIVISOR = 32;
 
   static CacheSizes of(EngineConfig config, OrderedProfile profile) {
     long nominal = profile.heapCacheBytes();
     long total = nominal / 2;
     if (config.option(OrderedProfile.CACHE_BYTES).isEmpty()) {
-      total = Math.max(total, config.heapBytes() / HEAP_PART);
+      total = Math.max(total, config.heapBytes() / HEAP_DIVISOR);
     }
     long rows = nominal / 4;
     long filter = Math.min(nominal / 4, (total - rows) / 2);

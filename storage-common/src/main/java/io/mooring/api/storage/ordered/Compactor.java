@@ -102,7 +102,7 @@ final class Compactor {
   private final VersionSlot slot = new VersionSlot();
   private final LongSupplier clock;
   private final LongSupplier freeBytes;
-  private final PruneQueue pruned = new PruneQueue();
+  private final PruneQueue pruneQueue = new PruneQueue();
 
   /**
    * The revision key at which the {@code PRUNE} scan resumes, or null to start from the beginning.
@@ -152,7 +152,7 @@ final class Compactor {
   }
 
   /** Returns the highest value that {@link #truncatedBelow} can ever reach. */
-  long truncatesBelow() {
+  long maxTruncatedBelow() {
     return meta.pruning ? meta.truncatedBelow : Long.MAX_VALUE;
   }
 
@@ -160,7 +160,7 @@ final class Compactor {
    * Switches from truncation to pruning, which allows {@code latest} to refer to the history. Has
    * no effect while a truncation is in progress.
    */
-  void stopTruncating() {
+  void switchToPruning() {
     if (phase() == Phase.IDLE) {
       meta.truncatedBelow = meta.historyFrom;
       meta.pruning = true;
@@ -185,13 +185,13 @@ final class Compactor {
     meta.compactTarget = target;
     lateAfterMain = meta.historyThrough + (target - meta.historyFrom) / 2;
     if (meta.pruning) {
-      enter(Phase.PRUNE, 0, 0);
+      enterPhase(Phase.PRUNE, 0, 0);
     } else {
-      enter(Phase.COPY, target, Integer.MAX_VALUE);
+      enterPhase(Phase.COPY, target, Integer.MAX_VALUE);
     }
   }
 
-  private void enter(Phase phase, long main, long sub) {
+  private void enterPhase(Phase phase, long main, long sub) {
     meta.compactPhase = phase.number;
     meta.compactMain = main;
     meta.compactSub = sub;
@@ -202,7 +202,7 @@ final class Compactor {
    *
    * @param newPuts the number of puts that the transaction will append
    */
-  void slice(StoreTxn txn, int newPuts) {
+  void runSlice(StoreTxn txn, int newPuts) {
     long startNs = clock.getAsLong();
     int limit = Math.max(sliceRecords, recordsPerPut() * newPuts);
     int done;
@@ -234,7 +234,7 @@ final class Compactor {
     return meta.historyThrough > lateAfterMain ? LATE_RECORDS_PER_PUT : 0;
   }
 
-  private boolean seekOnward(StoreCursor cursor) {
+  private boolean seekPastProgress(StoreCursor cursor) {
     boolean wrapped = meta.compactSub == Integer.MAX_VALUE;
     long main = wrapped ? meta.compactMain + 1 : meta.compactMain;
     return cursor.seek(RevisionKey.of(main, wrapped ? 0 : (int) meta.compactSub + 1));
@@ -244,7 +244,7 @@ final class Compactor {
     List<byte[]> needed = new ArrayList<>();
     int done = 0;
     try (StoreCursor history = view.cursor(Space.HISTORY)) {
-      boolean hasRow = seekOnward(history);
+      boolean hasRow = seekPastProgress(history);
       while (hasRow && done < limit) {
         codec.decode(history.value(), slot);
         RecordCodec.decodeLinks(slot);
@@ -257,17 +257,17 @@ final class Compactor {
         hasRow = history.next();
       }
       if (!hasRow) {
-        enter(Phase.TRUNCATE, 0, 0);
+        enterPhase(Phase.TRUNCATE, 0, 0);
       }
     }
     needed.sort(Arrays::compareUnsigned);
     for (byte[] revision : needed) {
-      keep(view, txn, revision);
+      copyToBase(view, txn, revision);
     }
     return done;
   }
 
-  private void keep(StoreView view, StoreTxn txn, byte[] revision) {
+  private void copyToBase(StoreView view, StoreTxn txn, byte[] revision) {
     ByteBuffer kept = view.get(Space.BASE, revision);
     ByteBuffer row;
     if (kept != null) {
@@ -275,7 +275,7 @@ final class Compactor {
     } else {
       ByteBuffer record = view.get(Space.HISTORY, revision);
       if (record == null) {
-        throw codec.damaged(
+        throw codec.corrupt(
             "that is needed at the compact revision is missing in history and base", null);
       }
       row = codec.buffer(BaseRow.PREFIX_BYTES + record.remaining());
@@ -291,7 +291,7 @@ final class Compactor {
     byte[] from = RevisionKey.of(meta.compactMain, (int) meta.compactSub);
     try (StoreCursor history = view.cursor(Space.HISTORY);
         DeadLookup tombstones = new DeadLookup(view)) {
-      hasRow = seekOnward(history);
+      hasRow = seekPastProgress(history);
       while (hasRow && done < limit) {
         codec.decode(history.value(), slot);
         if (slot.main > target) {
@@ -314,7 +314,7 @@ final class Compactor {
     if (!hasRow) {
       meta.historyFrom = target;
       meta.countedThrough = target;
-      enter(Phase.SWEEP, 0, 0);
+      enterPhase(Phase.SWEEP, 0, 0);
     }
     return done;
   }
@@ -352,8 +352,8 @@ final class Compactor {
   private int prune(StoreView view, StoreTxn txn, int limit, int newPuts) {
     int sparePages = (int) Math.min(MAX_PRUNE_PAGES, freeBytes.getAsLong() >> 20);
     int pages = Math.max(Math.max(MIN_PRUNE_PAGES, sparePages), newPuts * 3 / 2);
-    if (pruned.isDraining()) {
-      pruned.drain(txn, meta.truncatedBelow, pages);
+    if (pruneQueue.isDraining()) {
+      pruneQueue.drain(txn, meta.truncatedBelow, pages);
       return 0;
     }
     int done = 0;
@@ -367,18 +367,18 @@ final class Compactor {
           break;
         }
         pruneFrom = RevisionKey.of(slot.main, slot.sub + 1);
-        collect(tombstones, txn);
-        if (++done == limit || pruned.isDraining()) {
+        queueUnreadable(tombstones, txn);
+        if (++done == limit || pruneQueue.isDraining()) {
           return done;
         }
       }
     }
-    pruned.drain(txn, meta.truncatedBelow, pages);
-    if (!pruned.isDraining()) {
+    pruneQueue.drain(txn, meta.truncatedBelow, pages);
+    if (!pruneQueue.isDraining()) {
       pruneFrom = null;
       meta.historyFrom = meta.compactTarget;
       meta.countedThrough = meta.compactTarget;
-      enter(Phase.IDLE, 0, 0);
+      enterPhase(Phase.IDLE, 0, 0);
     }
     return done;
   }
@@ -387,13 +387,13 @@ final class Compactor {
    * Queues the rows that the change in the slot makes unreadable at the target. Each change is
    * accounted for only once, even if the scan starts over.
    */
-  private void collect(DeadLookup tombstones, StoreTxn txn) {
+  private void queueUnreadable(DeadLookup tombstones, StoreTxn txn) {
     RecordCodec.decodeLinks(slot);
     if (replacesBelowTarget()) {
-      pruned.add(slot.previousMain, slot.previousSub);
+      pruneQueue.add(slot.previousMain, slot.previousSub);
     }
     if (slot.tombstone() && slot.main < meta.compactTarget) {
-      pruned.add(slot.main, slot.sub);
+      pruneQueue.add(slot.main, slot.sub);
     }
     if (slot.main > meta.compactMain
         || (slot.main == meta.compactMain && slot.sub > meta.compactSub)) {
@@ -410,12 +410,12 @@ final class Compactor {
   private int sweep(StoreView view, StoreTxn txn, int limit) {
     int done = 0;
     try (StoreCursor base = view.cursor(Space.BASE)) {
-      boolean hasRow = seekOnward(base);
+      boolean hasRow = seekPastProgress(base);
       while (hasRow && done < limit) {
         ByteBuffer key = base.key();
         long neededBy = BaseRow.neededBy(base.value());
-        if (neededBy == BaseRow.DAMAGED) {
-          throw codec.damaged("in base has a corrupted stamp", null);
+        if (neededBy == BaseRow.CORRUPT) {
+          throw codec.corrupt("in base has a corrupted stamp", null);
         }
         meta.compactMain = RevisionKey.main(key);
         meta.compactSub = RevisionKey.sub(key);
@@ -426,7 +426,7 @@ final class Compactor {
         hasRow = base.next();
       }
       if (!hasRow) {
-        enter(Phase.IDLE, 0, 0);
+        enterPhase(Phase.IDLE, 0, 0);
       }
     }
     return done;
@@ -449,7 +449,7 @@ final class Compactor {
     static final int PREFIX_BYTES = 2 * Long.BYTES;
 
     /** Returned by {@link #neededBy} if the stamp is corrupt. */
-    static final long DAMAGED = -1;
+    static final long CORRUPT = -1;
 
     private BaseRow() {}
 
@@ -462,11 +462,11 @@ final class Compactor {
       return row.putLong(row.position(), neededBy).putLong(row.position() + Long.BYTES, ~neededBy);
     }
 
-    /** Returns the last compaction target that needed this row, or {@link #DAMAGED}. */
+    /** Returns the last compaction target that needed this row, or {@link #CORRUPT}. */
     static long neededBy(ByteBuffer row) {
       long neededBy = row.getLong(row.position());
       boolean valid = neededBy >= 0 && row.getLong(row.position() + Long.BYTES) == ~neededBy;
-      return valid ? neededBy : DAMAGED;
+      return valid ? neededBy : CORRUPT;
     }
 
     /** Returns the record inside a row. Advances the buffer's position. */

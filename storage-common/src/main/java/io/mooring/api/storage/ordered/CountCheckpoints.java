@@ -53,7 +53,7 @@ final class CountCheckpoints {
     kept.removeIf(checkpoint -> checkpoint.revision < compactRevision);
     kept.add(newest);
     if (kept.size() > MAX_CHECKPOINTS) {
-      kept.remove(leastUseful(kept, newest.changes));
+      kept.remove(leastUsefulIndex(kept, newest.changes));
     }
     return new CountCheckpoints(kept);
   }
@@ -61,7 +61,7 @@ final class CountCheckpoints {
   /**
    * Returns the index of the checkpoint whose removal leaves the smallest gap relative to its age.
    */
-  private static int leastUseful(List<Checkpoint> all, long changes) {
+  private static int leastUsefulIndex(List<Checkpoint> all, long changes) {
     int found = 1;
     double smallest = Double.MAX_VALUE;
     for (int i = 1; i < all.size() - 1; i++) {

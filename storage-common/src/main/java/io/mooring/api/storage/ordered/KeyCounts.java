@@ -124,7 +124,7 @@ final class KeyCounts {
     }
     int last = partsBefore(to);
     if (first >= last) {
-      return walk(keys, from, to, atRevision);
+      return countByScanning(keys, from, to, atRevision);
     }
     long inside = 0;
     for (int i = first; i < last; i++) {
@@ -135,12 +135,14 @@ final class KeyCounts {
     if (atRevision < newest) {
       long added = addedSince(keys, atRevision, newest, insideFrom, insideTo, inside);
       if (added == Long.MAX_VALUE) {
-        return walk(keys, from, to, atRevision);
+        return countByScanning(keys, from, to, atRevision);
       }
       inside -= added;
     }
-    long before = walk(keys, from, insideFrom, atRevision);
-    return before + inside + (insideTo == null ? 0 : walk(keys, insideTo, to, atRevision));
+    long before = countByScanning(keys, from, insideFrom, atRevision);
+    return before
+        + inside
+        + (insideTo == null ? 0 : countByScanning(keys, insideTo, to, atRevision));
   }
 
   /**
@@ -178,7 +180,8 @@ final class KeyCounts {
   }
 
   /** Counts the keys in a range by scanning them. */
-  private static long walk(VersionReader keys, byte[] from, byte @Nullable [] to, long atRevision) {
+  private static long countByScanning(
+      VersionReader keys, byte[] from, byte @Nullable [] to, long atRevision) {
     long count = 0;
     if (to == null || Arrays.compareUnsigned(from, to) < 0) {
       try (VersionCursor cursor = keys.range(from, to, atRevision)) {
@@ -209,7 +212,7 @@ final class KeyCounts {
 
   /** Returns whether {@link #advance} has work to do. */
   boolean hasWork(EngineState state) {
-    return end != null || largest(2 * partKeys(state)) >= 0;
+    return end != null || largestPartAbove(2 * partKeys(state)) >= 0;
   }
 
   /**
@@ -222,12 +225,12 @@ final class KeyCounts {
     int parts = Math.max(1, stepKeys(keys.state()) / partKeys);
     byte[] from = end;
     if (from != null) {
-      return extend(keys, from, partKeys, parts);
+      return countNextParts(keys, from, partKeys, parts);
     }
-    int grown = largest(2 * partKeys);
+    int grown = largestPartAbove(2 * partKeys);
     return grown < 0
         ? this
-        : divide(keys, grown, partKeys, Math.min(parts, counts[grown] / partKeys - 1));
+        : split(keys, grown, partKeys, Math.min(parts, counts[grown] / partKeys - 1));
   }
 
   /**
@@ -245,7 +248,7 @@ final class KeyCounts {
   }
 
   /** Returns the largest part if it has more than {@code limit} keys, or -1. */
-  private int largest(int limit) {
+  private int largestPartAbove(int limit) {
     int found = -1;
     for (int i = 0; i < counts.length; i++) {
       if (counts[i] > (found < 0 ? limit : counts[found])) {
@@ -255,7 +258,7 @@ final class KeyCounts {
     return found;
   }
 
-  private KeyCounts extend(VersionReader keys, byte[] from, int partKeys, int parts) {
+  private KeyCounts countNextParts(VersionReader keys, byte[] from, int partKeys, int parts) {
     byte[][] moreStarts = Arrays.copyOf(starts, starts.length + parts);
     int[] moreCounts = Arrays.copyOf(counts, counts.length + parts);
     int part = starts.length;
@@ -283,7 +286,7 @@ final class KeyCounts {
    * Splits new parts off the front of a part, which must contain more keys than the new parts
    * combined.
    */
-  private KeyCounts divide(VersionReader keys, int part, int partKeys, int parts) {
+  private KeyCounts split(VersionReader keys, int part, int partKeys, int parts) {
     byte[][] moreStarts = Arrays.copyOf(starts, starts.length + parts);
     int[] moreCounts = Arrays.copyOf(counts, counts.length + parts);
     System.arraycopy(starts, part, moreStarts, part + parts, starts.length - part);

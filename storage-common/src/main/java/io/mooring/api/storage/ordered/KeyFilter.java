@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyFilter {
 
   /** A filter is built once the misses reach the key count divided by this number. */
-  private static final int MISSES_PART = 16;
+  private static final int MISSES_DIVISOR = 16;
 
   /** Keys scanned per miss. Reading them costs about as much as a few misses. */
   private static final int KEYS_PER_MISS = 32;
@@ -41,13 +41,13 @@ final class KeyFilter {
   private static final int MIN_BITS_PER_KEY = 12;
 
   /** Bits set per key. They are all in one word, so a lookup touches a single cache line. */
-  private static final int KEY_BITS = 5;
+  private static final int BITS_SET_PER_KEY = 5;
 
   /**
    * Ratio of the maximum filter size to the minimum. The minimum is large so that rebuilds are
    * rare.
    */
-  private static final int SMALLEST_PART = 8;
+  private static final int MIN_SIZE_DIVISOR = 8;
 
   private final long maxWords;
   private final int minMisses;
@@ -69,7 +69,7 @@ final class KeyFilter {
   }
 
   /** Returns true if the key definitely does not exist. */
-  boolean excludes(byte[] key) {
+  boolean isDefinitelyAbsent(byte[] key) {
     if (words.length == 0 || (end != null && Arrays.compareUnsigned(key, end) >= 0)) {
       return false;
     }
@@ -91,20 +91,20 @@ final class KeyFilter {
   }
 
   /** Records a lookup that reached the store and found no key. */
-  void missed() {
+  void recordMiss() {
     misses++;
   }
 
   /** Returns whether {@link #advance} should be called, given the store's key count. */
   boolean hasWork(long keyCount) {
-    if (isWalking()) {
+    if (isBuilding()) {
       return misses > 0;
     }
-    return misses >= Math.max(minMisses, keyCount / MISSES_PART)
+    return misses >= Math.max(minMisses, keyCount / MISSES_DIVISOR)
         && keyCount * MIN_BITS_PER_KEY < maxWords * Long.SIZE;
   }
 
-  private boolean isWalking() {
+  private boolean isBuilding() {
     return words.length > 0 && end != null;
   }
 
@@ -117,7 +117,7 @@ final class KeyFilter {
     long keyCount = keys.state().keyCount();
     byte[] from = end;
     if (from == null || words.length == 0) {
-      long wanted = Math.max(maxWords / SMALLEST_PART, keyCount * BITS_PER_KEY / Long.SIZE);
+      long wanted = Math.max(maxWords / MIN_SIZE_DIVISOR, keyCount * BITS_PER_KEY / Long.SIZE);
       words = new long[(int) Math.max(1, Math.min(maxWords, wanted))];
       from = Row.NO_BYTES;
       end = from;
@@ -151,7 +151,7 @@ final class KeyFilter {
 
   private static long bitsOf(long hash) {
     long bits = 0;
-    for (int i = 0; i < KEY_BITS; i++) {
+    for (int i = 0; i < BITS_SET_PER_KEY; i++) {
       bits |= 1L << (hash >>> (6 * i)); // a shift uses only the lowest six bits
     }
     return bits;

@@ -52,7 +52,7 @@ final class Merger {
    * Maximum duration of a pass while older changes are waiting, measured in history bytes as a
    * multiple of the overlay limit.
    */
-  private static final int LONGEST_PASS = 3;
+  private static final int MAX_PASS_OVERLAYS = 3;
 
   /** Store keys per overlay row. At this ratio, a pass updates about every other key. */
   private static final int KEYS_PER_ROW = 4;
@@ -108,12 +108,12 @@ final class Merger {
   private void track(Row row) {
     unmergedRows++;
     unmergedBytes += row.heapBytes();
-    if (eager()) {
+    if (isEager()) {
       incoming.add(row);
     }
   }
 
-  private boolean eager() {
+  private boolean isEager() {
     return profile.overlayRows() == 0;
   }
 
@@ -165,9 +165,9 @@ final class Merger {
     beginPass();
   }
 
-  private boolean lastsTooLong() {
+  private boolean isPassOverdue() {
     long since = Math.max(meta.passWeight, meta.mergedWeight);
-    return meta.historyWeight - since > LONGEST_PASS * profile.overlayBytes();
+    return meta.historyWeight - since > MAX_PASS_OVERLAYS * profile.overlayBytes();
   }
 
   /** Records the position of the pass if the history has grown enough since the last checkpoint. */
@@ -186,7 +186,7 @@ final class Merger {
    */
   int quota(int newChanges) {
     int size = unmergedRows;
-    if (eager()) {
+    if (isEager()) {
       return size;
     }
     boolean full = size > maxRows() || unmergedBytes > profile.overlayBytes();
@@ -213,11 +213,11 @@ final class Merger {
    * full.
    */
   void merge(StoreTxn txn, int rows) {
-    if (eager()) {
+    if (isEager()) {
       mergeIncoming(txn);
       return;
     }
-    if (lastsTooLong()) {
+    if (isPassOverdue()) {
       beginPass();
     }
     addCheckpoint();
@@ -227,7 +227,7 @@ final class Merger {
     long bytes = 0;
     boolean hasRow = onward.next();
     while (hasRow && due.size() < rows && bytes < profile.transactionBytes()) {
-      Row row = inHistory(onward.value());
+      Row row = newestInHistory(onward.value());
       if (row != null && !row.settled) {
         due.add(row);
         bytes += row.heapBytes();
@@ -248,7 +248,7 @@ final class Merger {
    * Returns the key's newest change that is in the stored history, or null if the overlay has no
    * such change. The overlay may be ahead of the history.
    */
-  private @Nullable Row inHistory(Row newest) {
+  private @Nullable Row newestInHistory(Row newest) {
     Row row = newest;
     while (row != null && row.main > meta.historyThrough) {
       row = row.replaced;
@@ -308,7 +308,7 @@ final class Merger {
   }
 
   private void write(StoreTxn txn, Row row) {
-    boolean separate = !row.tombstone() && layout.separates(meta, row);
+    boolean separate = !row.tombstone() && layout.shouldSeparate(meta, row);
     ByteBuffer record = separate ? codec.encodeReference(row) : codec.encode(row, false, 0);
     if (row.tombstone()) {
       txn.delete(Space.LATEST, row.key);
@@ -316,7 +316,7 @@ final class Merger {
       meta.highestDead = Math.max(meta.highestDead, row.main);
     } else {
       txn.put(Space.LATEST, row.key, record);
-      if (row.deadBefore) {
+      if (row.mayHaveStoredTombstone) {
         txn.delete(Space.DEAD, row.key);
       }
     }

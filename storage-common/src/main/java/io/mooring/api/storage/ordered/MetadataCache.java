@@ -101,7 +101,7 @@ final class MetadataCache {
   void update(Row row) {
     // Don't cache a key that may have a stored tombstone: only the overlay and the store know when
     // it has been removed.
-    if (row.tombstone() || row.deadBefore || !encode(row)) {
+    if (row.tombstone() || row.mayHaveStoredTombstone || !encode(row)) {
       remove(row.key);
       return;
     }

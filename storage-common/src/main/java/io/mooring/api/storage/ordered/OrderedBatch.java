@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * cannot see until the commit. It reads the store only if the version that a change replaces is not
  * known on the heap.
  */
-final class OrderedBatch extends StoreReads implements WriteBatch {
+final class OrderedBatch extends StoreReader implements WriteBatch {
 
   /** A range delete reads a page of at most 1,000 keys before deleting them. */
-  private static final int WALKED_ROWS = 1_024;
+  private static final int MAX_SCANNED_ROWS = 1_024;
 
   private final OrderedEngine engine;
   private final HeapState base;
@@ -81,7 +81,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   @Override
   public void put(
       Revision at, byte[] key, long createRevision, long version, long leaseId, byte[] payload) {
-    checkRise(at);
+    advanceRevision(at);
     Row previous = newestChange(key, version == 1);
     boolean alive = previous != null && !previous.tombstone();
     // A transfer contains the changes at the compact revision but not the versions they replaced,
@@ -91,7 +91,8 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
           "version " + version + " does not follow the stored version of the key");
     }
     Links links = previous == null ? Links.NONE : Links.after(previous, engine.removedBelow());
-    boolean deadBefore = previous != null && (previous.tombstone() || previous.deadBefore);
+    boolean deadBefore =
+        previous != null && (previous.tombstone() || previous.mayHaveStoredTombstone);
     Version written =
         new Version(key, createRevision, at.main(), at.sub(), version, leaseId, payload);
     if (!alive) {
@@ -104,7 +105,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
 
   @Override
   public void delete(Revision at, byte[] key) {
-    checkRise(at);
+    advanceRevision(at);
     Row previous = newestChange(key, false);
     if (previous != null && previous.tombstone()) {
       throw new IllegalStateException("delete of a key that does not exist");
@@ -113,7 +114,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     boolean deadBefore = false;
     if (previous != null) {
       links = Links.after(previous, engine.removedBelow());
-      deadBefore = previous.deadBefore;
+      deadBefore = previous.mayHaveStoredTombstone;
       keyCount--;
       counts.add(key, -1);
     }
@@ -122,7 +123,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     add(new Row(tombstone, 0, links, deadBefore));
   }
 
-  private void checkRise(Revision at) {
+  private void advanceRevision(Revision at) {
     checkOpen();
     if (at.main() < lastMain || (at.main() == lastMain && at.sub() <= lastSub)) {
       throw new IllegalStateException("revision " + at + " is not above " + lastMain);
@@ -218,7 +219,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   }
 
   /** Returns this batch's changes as a commit for the writer thread. */
-  Backlog.PendingCommit pending(long sequence, EngineState state) {
+  Backlog.PendingCommit toPendingCommit(long sequence, EngineState state) {
     return new Backlog.PendingCommit(
         sequence,
         seeds.toArray(new Row[0]),
@@ -245,7 +246,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
       changes.forEach(row -> engine.metadata().remove(row.key));
       changes.forEach(engine.slabs()::release);
       seeds.forEach(engine.slabs()::release);
-      engine.discarded(this);
+      engine.onDiscarded(this);
     }
   }
 
@@ -257,7 +258,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   @Override
   public @Nullable Version get(byte[] key, long requestedRevision, boolean withPayload) {
     Row newest = metadataOf(key);
-    if (newest == null || newest.main > readable(requestedRevision)) {
+    if (newest == null || newest.main > clampRevision(requestedRevision)) {
       return super.get(key, requestedRevision, withPayload);
     }
     if (!withPayload) {
@@ -266,7 +267,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     Version read = super.get(key, requestedRevision, true);
     if (read == null || newest.compareRevision(read.modRevision(), read.modSub()) != 0) {
       String revision = newest.main + "." + newest.sub;
-      throw engine.reportFault(codec.damaged("at revision " + revision + " is missing", null));
+      throw engine.reportFailure(codec.corrupt("at revision " + revision + " is missing", null));
     }
     return read;
   }
@@ -319,29 +320,29 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   }
 
   @Override
-  void walked(ByteBuffer key, VersionSlot slot) {
-    if (walked.size() < WALKED_ROWS && !slot.tombstone()) {
+  void onRowScanned(ByteBuffer key, VersionSlot slot) {
+    if (walked.size() < MAX_SCANNED_ROWS && !slot.tombstone()) {
       walked.add(slot.toRow(Buffers.toArray(key), false, false, codec));
     }
   }
 
   @Override
-  boolean knownAbsent(byte[] key) {
-    return engine.filter().excludes(key);
+  boolean isKnownAbsent(byte[] key) {
+    return engine.filter().isDefinitelyAbsent(key);
   }
 
   @Override
-  void missed() {
-    engine.filter().missed();
+  void onStoreMiss() {
+    engine.filter().recordMiss();
   }
 
   @Override
-  boolean wantsToSee(byte[] key) {
+  boolean shouldCache(byte[] key) {
     return true;
   }
 
   @Override
-  void seen(Row row) {
+  void onRowRead(Row row) {
 
     if (!row.tombstone()) {
       cachedNewest = row; // the put that follows will need it

@@ -43,7 +43,7 @@ public final class OrderedEngine implements MvccEngine {
   private static final int TRIM_ROWS = 1024;
 
   /** See {@link #excessBytes}. */
-  private static final int EXCESS_HEAP_PART = 8;
+  private static final int EXCESS_HEAP_DIVISOR = 8;
 
   private final String name;
   private final EngineConfig config;
@@ -123,7 +123,7 @@ public final class OrderedEngine implements MvccEngine {
     maxExcessBytes =
         config.maxBacklogBytes() < EngineConfig.DEFAULT_MAX_BACKLOG_BYTES
             ? config.maxBacklogBytes()
-            : config.heapBytes() / EXCESS_HEAP_PART;
+            : config.heapBytes() / EXCESS_HEAP_DIVISOR;
     StoreMeta meta = recovery.meta();
     codecs = new RecordCodec.Pool(config.directory().toString());
     applyCodec = codecs.take();
@@ -222,7 +222,7 @@ public final class OrderedEngine implements MvccEngine {
 
             @Override
             public void failed(EngineException cause) {
-              engine.reportFault(cause);
+              engine.reportFailure(cause);
             }
           });
       engine.writer.start();
@@ -258,7 +258,7 @@ public final class OrderedEngine implements MvccEngine {
   @Override
   public WriteBatch begin() {
     checkOpen();
-    backlog.check();
+    backlog.checkNotFailed();
     if (batch != null) {
       throw new IllegalStateException("the last batch is neither committed nor discarded");
     }
@@ -284,17 +284,17 @@ public final class OrderedEngine implements MvccEngine {
     releaseApplyView();
     batch = null;
     checkOpen();
-    backlog.check();
+    backlog.checkNotFailed();
     List<Row> changes = committed.changes();
     for (Row row : changes) {
-      cache.changed(row.key, row.main);
+      cache.invalidate(row.key, row.main);
     }
     if (!changes.isEmpty()) {
       lastChangeMain = changes.get(changes.size() - 1).main;
     }
     committedChanges += changes.size();
     writtenBytes = committed.writtenBytes();
-    Backlog.PendingCommit pending = committed.pending(++sequence, next.state());
+    Backlog.PendingCommit pending = committed.toPendingCommit(++sequence, next.state());
     lastBatchRows = pending.rows();
     excessBytes += Math.max(0, pending.heapBytes() - transactionBytes);
     writerOverlay = next.overlay();
@@ -310,7 +310,7 @@ public final class OrderedEngine implements MvccEngine {
     }
   }
 
-  void discarded(OrderedBatch dropped) {
+  void onDiscarded(OrderedBatch dropped) {
     if (batch == dropped) {
       releaseApplyView();
       batch = null;
@@ -370,7 +370,7 @@ public final class OrderedEngine implements MvccEngine {
     if (trimmed != heap) {
       heap = trimmed;
       writerOverlay = trimmed.overlay();
-      slabs.published(trimmed.epoch());
+      slabs.onPublished(trimmed.epoch());
     }
   }
 
@@ -384,7 +384,7 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   /** Receives the result of a store transaction. Writer thread only. */
-  void flushed(Trimmer.FlushResult done) {
+  void onFlushed(Trimmer.FlushResult done) {
     trimmer.add(done);
   }
 
@@ -402,7 +402,8 @@ public final class OrderedEngine implements MvccEngine {
           // remove history that this state can read. One check is enough, because anything removed
           // later remains visible in the view.
           long readableFrom = writer.removedBelow();
-          if (readableFrom <= Math.max(1, root.state().compactRevision()) && !hasNewerRows(root)) {
+          if (readableFrom <= Math.max(1, root.state().compactRevision())
+              && !mayHaveNewerTableRows(root)) {
             entered = false;
             return new OrderedSnapshot(
                 this, root, view, readableFrom, writer.highestDead(), codecs.take());
@@ -416,7 +417,7 @@ public final class OrderedEngine implements MvccEngine {
       }
     } catch (RuntimeException e) {
       openSnapshots.decrementAndGet();
-      throw e instanceof EngineException fault ? reportFault(fault) : e;
+      throw e instanceof EngineException fault ? reportFailure(fault) : e;
     }
   }
 
@@ -424,7 +425,7 @@ public final class OrderedEngine implements MvccEngine {
    * Returns whether a newly opened view may contain small-table rows that are newer than a heap
    * state. Reads filter out newer key versions by revision, but table rows have no revision.
    */
-  private boolean hasNewerRows(HeapState root) {
+  private boolean mayHaveNewerTableRows(HeapState root) {
     long index = root.state().appliedIndex();
     // While a commit with seeds is waiting for the store, there is no newer heap state to retry
     // with.
@@ -444,9 +445,9 @@ public final class OrderedEngine implements MvccEngine {
     }
   }
 
-  void snapshotClosed(HeapState root, RecordCodec codec) {
+  void onSnapshotClosed(HeapState root, RecordCodec codec) {
     root.epoch().leave();
-    codecs.give(codec);
+    codecs.release(codec);
     openSnapshots.decrementAndGet();
   }
 
@@ -457,7 +458,7 @@ public final class OrderedEngine implements MvccEngine {
     try {
       return peek(root, key, atRevision);
     } catch (EngineException e) {
-      throw reportFault(e);
+      throw reportFailure(e);
     } finally {
       root.epoch().leave();
     }
@@ -569,7 +570,7 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   private void onDurable(long sequence) {
-    long index = backlog.durable(sequence);
+    long index = backlog.markDurable(sequence);
     if (index > reportedIndex) {
       reportedIndex = index;
       config.listener().durable(index);
@@ -581,7 +582,7 @@ public final class OrderedEngine implements MvccEngine {
    *
    * @return the same exception, for the caller to throw
    */
-  EngineException reportFault(EngineException fault) {
+  EngineException reportFailure(EngineException fault) {
     if (fault.kind() != EngineException.Kind.CLOSED && failed.compareAndSet(false, true)) {
       backlog.fail(fault);
       config.listener().failed(fault);
@@ -654,7 +655,7 @@ public final class OrderedEngine implements MvccEngine {
     releaseApplyView();
     batch = null;
     backlog.close();
-    writer.awaitEnd();
+    writer.awaitTermination();
     try {
       if (!failed.get()) {
         store.sync();

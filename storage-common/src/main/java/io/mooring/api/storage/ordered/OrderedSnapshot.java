@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * A read view of one commit. It combines a heap state and a store view, neither of which is
  * affected by later commits.
  */
-final class OrderedSnapshot extends StoreReads implements Snapshot {
+final class OrderedSnapshot extends StoreReader implements Snapshot {
 
   private final OrderedEngine engine;
   private final HeapState heap;
@@ -94,7 +94,7 @@ final class OrderedSnapshot extends StoreReads implements Snapshot {
 
   @Override
   public long count(byte[] from, byte @Nullable [] to, long atRevision) {
-    long revision = readable(atRevision);
+    long revision = clampRevision(atRevision);
     CountCheckpoints.Checkpoint next = heap.checkpoints().ceiling(revision);
     return next == null || revision == newestMain()
         ? heap.counts().count(this, newestMain(), from, to, revision)
@@ -117,7 +117,7 @@ final class OrderedSnapshot extends StoreReads implements Snapshot {
     if (!closed) {
       closed = true;
       view.close();
-      engine.snapshotClosed(heap, codec);
+      engine.onSnapshotClosed(heap, codec);
     }
   }
 }

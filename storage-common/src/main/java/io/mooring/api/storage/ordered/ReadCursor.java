@@ -20,22 +20,22 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class ReadCursor implements ChangeCursor {
 
-  final StoreReads reads;
+  final StoreReader reads;
   final VersionSlot slot = new VersionSlot();
   final OrderedEngine engine;
   private boolean closed;
 
-  ReadCursor(OrderedEngine engine, StoreReads reads) {
+  ReadCursor(OrderedEngine engine, StoreReader reads) {
     this.engine = engine;
     this.reads = reads;
   }
 
   /** Opens a scan over a key range of a space. */
-  final StoredRows walk(Space space, byte[] from, byte @Nullable [] to) {
+  final StoreScan openScan(Space space, byte[] from, byte @Nullable [] to) {
     try {
-      return new StoredRows(reads.view(), space, from, to);
+      return new StoreScan(reads.view(), space, from, to);
     } catch (EngineException e) {
-      throw engine.reportFault(e);
+      throw engine.reportFailure(e);
     }
   }
 
@@ -69,7 +69,7 @@ abstract class ReadCursor implements ChangeCursor {
       reads.view(); // throws if the snapshot is closed
       return advance();
     } catch (EngineException e) {
-      throw engine.reportFault(e);
+      throw engine.reportFailure(e);
     }
   }
 
@@ -82,7 +82,7 @@ abstract class ReadCursor implements ChangeCursor {
       reads.view();
       return advanceOneKey();
     } catch (EngineException e) {
-      throw engine.reportFault(e);
+      throw engine.reportFailure(e);
     }
   }
 
@@ -131,7 +131,7 @@ abstract class ReadCursor implements ChangeCursor {
       }
       return slot.payloadInPlace(reads.codec);
     } catch (EngineException e) {
-      throw engine.reportFault(e);
+      throw engine.reportFailure(e);
     }
   }
 
@@ -171,8 +171,8 @@ abstract class ReadCursor implements ChangeCursor {
     /** The key of {@link #overlayRow}, wrapped once for comparisons with many stored keys. */
     private ByteBuffer overlayKey = ByteBuffer.wrap(Row.NO_BYTES);
 
-    private final StoredRows latest;
-    private final @Nullable StoredRows dead;
+    private final StoreScan latest;
+    private final @Nullable StoreScan dead;
 
     private @Nullable ByteBuffer storedKey;
     private byte @Nullable [] heapKey;
@@ -185,7 +185,7 @@ abstract class ReadCursor implements ChangeCursor {
 
     Versions(
         OrderedEngine engine,
-        StoreReads reads,
+        StoreReader reads,
         byte[] from,
         byte @Nullable [] to,
         long atRevision) {
@@ -194,14 +194,14 @@ abstract class ReadCursor implements ChangeCursor {
       byte[] end = to != null && Arrays.compareUnsigned(from, to) >= 0 ? from : to;
       overlay = reads.overlayCursor(from, end);
       nextInOverlay();
-      latest = walk(Space.LATEST, from, end);
-      dead = reads.highestDead() > atRevision ? walk(Space.DEAD, from, end) : null;
+      latest = openScan(Space.LATEST, from, end);
+      dead = reads.highestDead() > atRevision ? openScan(Space.DEAD, from, end) : null;
     }
 
     @Override
     boolean advance() {
-      while (showNextKey()) {
-        if (showVersion()) {
+      while (loadNextKey()) {
+        if (loadVersion()) {
           return true;
         }
       }
@@ -210,14 +210,14 @@ abstract class ReadCursor implements ChangeCursor {
 
     @Override
     Step advanceOneKey() {
-      if (!showNextKey()) {
+      if (!loadNextKey()) {
         return Step.END;
       }
-      return showVersion() ? Step.VERSION : Step.ABSENT;
+      return loadVersion() ? Step.VERSION : Step.ABSENT;
     }
 
     /** Returns whether the key in the slot existed at the cursor's revision. */
-    private boolean showVersion() {
+    private boolean loadVersion() {
       if (slot.main <= atRevision) {
         return !slot.tombstone();
       }
@@ -274,11 +274,11 @@ abstract class ReadCursor implements ChangeCursor {
       try {
         checkOpen();
         if (!resolve()) {
-          throw reads.codec.damaged("at or before revision " + atRevision + " is missing", null);
+          throw reads.codec.corrupt("at or before revision " + atRevision + " is missing", null);
         }
         unresolved = false;
       } catch (EngineException e) {
-        throw engine.reportFault(e);
+        throw engine.reportFailure(e);
       }
     }
 
@@ -296,18 +296,18 @@ abstract class ReadCursor implements ChangeCursor {
     }
 
     /** Loads the newest change of the next key into the slot. */
-    private boolean showNextKey() {
+    private boolean loadNextKey() {
       unresolved = false;
-      StoredRows stored = lowestStored();
+      StoreScan stored = lowestStored();
       Row row = overlayRow;
       if (row == null) {
-        return stored != null && showStored(stored);
+        return stored != null && loadStored(stored);
       }
       int order = stored == null ? -1 : -stored.compareTo(overlayKey);
       if (order > 0) {
-        return stored != null && showStored(stored);
+        return stored != null && loadStored(stored);
       }
-      slot.show(row);
+      slot.load(row);
       heapKey = row.key;
       storedKey = null;
       ByteBuffer taken = overlayKey;
@@ -330,20 +330,20 @@ abstract class ReadCursor implements ChangeCursor {
       }
     }
 
-    private @Nullable StoredRows lowestStored() {
-      StoredRows tombstones = dead;
+    private @Nullable StoreScan lowestStored() {
+      StoreScan tombstones = dead;
       if (tombstones == null || tombstones.atEnd()) {
         return latest.atEnd() ? null : latest;
       }
       return latest.atEnd() || tombstones.compareTo(latest) < 0 ? tombstones : latest;
     }
 
-    private boolean showStored(StoredRows stored) {
+    private boolean loadStored(StoreScan stored) {
       ByteBuffer key = stored.takeKey();
       storedKey = key;
       heapKey = null;
       reads.codec.decode(key, stored.value(), slot);
-      reads.walked(key, slot);
+      reads.onRowScanned(key, slot);
       return true;
     }
 
@@ -369,7 +369,7 @@ abstract class ReadCursor implements ChangeCursor {
     @Override
     void release() {
       latest.close();
-      StoredRows tombstones = dead;
+      StoreScan tombstones = dead;
       if (tombstones != null) {
         tombstones.close();
       }
@@ -384,10 +384,10 @@ abstract class ReadCursor implements ChangeCursor {
 
     private final ChangeWindow<Row> tail;
     private final long toMain;
-    private @Nullable StoredRows stored;
+    private @Nullable StoreScan stored;
     private int tailPosition;
 
-    Changes(OrderedEngine engine, StoreReads reads, Revision from, long toMain) {
+    Changes(OrderedEngine engine, StoreReader reads, Revision from, long toMain) {
       super(engine, reads);
       this.toMain = toMain;
       tail = reads.tail();
@@ -395,22 +395,22 @@ abstract class ReadCursor implements ChangeCursor {
       long storedEnd = Math.min(toMain == Long.MAX_VALUE ? toMain : toMain + 1, tail.firstMain());
       if (from.main() < storedEnd) {
         byte[] first = RevisionKey.of(Math.max(0, from.main()), from.sub());
-        stored = walk(Space.HISTORY, first, RevisionKey.floor(storedEnd));
+        stored = openScan(Space.HISTORY, first, RevisionKey.floor(storedEnd));
       }
     }
 
     @Override
     boolean advance() {
-      StoredRows walk = stored;
+      StoreScan walk = stored;
       if (walk != null) {
         if (!walk.atEnd()) {
-          showStored(walk);
+          loadStored(walk);
           return true;
         }
         release();
       }
       if (tailPosition < tail.size() && tail.at(tailPosition).main <= toMain) {
-        slot.show(tail.at(tailPosition++));
+        slot.load(tail.at(tailPosition++));
         return true;
       }
       tailPosition = tail.size();
@@ -426,20 +426,20 @@ abstract class ReadCursor implements ChangeCursor {
     public byte @Nullable [] previousPayload(VersionReader reader) {
       try {
         checkOpen();
-        Version previous = reads.before(Buffers.toArray(currentKey()), slot);
+        Version previous = reads.versionBefore(Buffers.toArray(currentKey()), slot);
         return previous == null ? null : previous.payload();
       } catch (EngineException e) {
-        throw engine.reportFault(e);
+        throw engine.reportFailure(e);
       }
     }
 
-    private void showStored(StoredRows walk) {
+    private void loadStored(StoreScan walk) {
       ByteBuffer revision = walk.takeKey();
       long main = RevisionKey.main(revision);
       int sub = RevisionKey.sub(revision);
       reads.codec.decode(walk.value(), slot);
       if (slot.main != main || slot.sub != sub) {
-        throw reads.codec.damaged(
+        throw reads.codec.corrupt(
             "at revision " + main + "." + sub + " refers to a different revision", null);
       }
     }
@@ -452,7 +452,7 @@ abstract class ReadCursor implements ChangeCursor {
 
     @Override
     void release() {
-      StoredRows walk = stored;
+      StoreScan walk = stored;
       if (walk != null) {
         walk.close();
         stored = null;
@@ -464,23 +464,23 @@ abstract class ReadCursor implements ChangeCursor {
   static final class TableRows implements TableCursor {
 
     private final OrderedEngine engine;
-    private final StoreReads reads;
+    private final StoreReader reads;
     private final TreeCursor<TableRow> pending;
     private @Nullable TableRow pendingRow;
-    private final StoredRows stored;
+    private final StoreScan stored;
     private byte[] key = Row.NO_BYTES;
     private byte[] value = Row.NO_BYTES;
     private boolean closed;
 
-    TableRows(OrderedEngine engine, StoreReads reads, byte[] storeFrom, byte[] storeTo) {
+    TableRows(OrderedEngine engine, StoreReader reads, byte[] storeFrom, byte[] storeTo) {
       this.engine = engine;
       this.reads = reads;
       pending = reads.tableOverlayCursor(storeFrom, storeTo);
       pendingRow = pending.next() ? pending.value() : null;
       try {
-        stored = new StoredRows(reads.view(), Space.TABLE, storeFrom, storeTo);
+        stored = new StoreScan(reads.view(), Space.TABLE, storeFrom, storeTo);
       } catch (EngineException e) {
-        throw engine.reportFault(e);
+        throw engine.reportFailure(e);
       }
     }
 
@@ -500,12 +500,12 @@ abstract class ReadCursor implements ChangeCursor {
           pendingRow = pending.next() ? pending.value() : null;
           byte[] pendingValue = row.value();
           if (pendingValue != null) {
-            show(row.storeKey(), pendingValue);
+            setCurrent(row.storeKey(), pendingValue);
             return true;
           }
         }
       } catch (EngineException e) {
-        throw engine.reportFault(e);
+        throw engine.reportFailure(e);
       }
     }
 
@@ -514,11 +514,11 @@ abstract class ReadCursor implements ChangeCursor {
         return false;
       }
       byte[] storeKey = Buffers.toArray(stored.takeKey());
-      show(storeKey, reads.tableValue(storeKey, stored.value()));
+      setCurrent(storeKey, reads.tableValue(storeKey, stored.value()));
       return true;
     }
 
-    private void show(byte[] storeKey, byte[] shownValue) {
+    private void setCurrent(byte[] storeKey, byte[] shownValue) {
       key = Arrays.copyOfRange(storeKey, 1, storeKey.length);
       value = shownValue;
     }
@@ -547,7 +547,7 @@ abstract class ReadCursor implements ChangeCursor {
    * next key before taking it. The store cursor advances only after that row has been taken and
    * another is needed.
    */
-  static final class StoredRows implements AutoCloseable {
+  static final class StoreScan implements AutoCloseable {
 
     private final StoreCursor cursor;
     private final @Nullable ByteBuffer end;
@@ -559,39 +559,39 @@ abstract class ReadCursor implements ChangeCursor {
      */
     private boolean taken;
 
-    StoredRows(StoreView view, Space space, byte[] from, byte @Nullable [] to) {
+    StoreScan(StoreView view, Space space, byte[] from, byte @Nullable [] to) {
       cursor = view.cursor(space, to);
       end = to == null ? null : ByteBuffer.wrap(to);
-      place(from.length == 0 ? cursor.next() : cursor.seek(from));
+      onMoved(from.length == 0 ? cursor.next() : cursor.seek(from));
     }
 
-    private void place(boolean hasRow) {
+    private void onMoved(boolean hasRow) {
       ByteBuffer limit = end;
       atEnd = !hasRow || (limit != null && Space.compareKeys(cursor.key(), limit) >= 0);
       taken = false;
     }
 
-    private void settle() {
+    private void advanceIfTaken() {
       if (taken) {
-        place(cursor.next());
+        onMoved(cursor.next());
       }
     }
 
     boolean atEnd() {
-      settle();
+      advanceIfTaken();
       return atEnd;
     }
 
     /** Compares the next row's key with the given key. There must be a next row. */
     int compareTo(ByteBuffer key) {
-      settle();
+      advanceIfTaken();
       return Space.compareKeys(cursor.key(), key);
     }
 
     /** Compares the next keys of two scans. Both must have a next row. */
-    int compareTo(StoredRows other) {
-      settle();
-      other.settle();
+    int compareTo(StoreScan other) {
+      advanceIfTaken();
+      other.advanceIfTaken();
       return Space.compareKeys(cursor.key(), other.cursor.key());
     }
 
@@ -601,7 +601,7 @@ abstract class ReadCursor implements ChangeCursor {
      * @return its key, valid until the scan advances again
      */
     ByteBuffer takeKey() {
-      settle();
+      advanceIfTaken();
       taken = true;
       return cursor.key();
     }

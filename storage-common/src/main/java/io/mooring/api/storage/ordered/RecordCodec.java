@@ -54,7 +54,7 @@ final class RecordCodec {
   private static final int ANCESTOR_BYTES_MAX = 30;
   private static final int SMALLEST_BUFFER_BYTES = 4096;
 
-  private final String where;
+  private final String storeName;
   private final CRC32C crc = new CRC32C();
 
   /** The record being encoded, up to but excluding its payload. */
@@ -72,10 +72,10 @@ final class RecordCodec {
   private int at;
 
   /**
-   * @param where the store's name, for corruption messages
+   * @param storeName the store's name, for corruption messages
    */
-  RecordCodec(String where) {
-    this.where = where;
+  RecordCodec(String storeName) {
+    this.storeName = storeName;
   }
 
   /**
@@ -89,7 +89,7 @@ final class RecordCodec {
     row.verify();
     return row.slab == null
         ? encodeFromHeap(row, keyInside, prefixBytes)
-        : encodeAgain(row, row.slab, keyInside, prefixBytes);
+        : encodeFromSlab(row, row.slab, keyInside, prefixBytes);
   }
 
   /** Encodes a newly created change, including its key. The buffer is valid until the next call. */
@@ -106,7 +106,7 @@ final class RecordCodec {
     head.putByte((row.leaseId != 0 ? FORM_LEASE : 0) | (large ? FORM_LARGE : 0));
     head.putLong(row.main);
     head.putLong(row.createRevision);
-    encodeDescription(row, links);
+    encodeMetadata(row, links);
     head.putVarint(keyLength);
     head.putBytes(row.key, keyLength);
     head.putVarint(payload.length);
@@ -136,7 +136,7 @@ final class RecordCodec {
     head.putVarint(row.main);
     head.putVarint(row.main - row.createRevision);
     if (slab == null) {
-      encodeDescription(row, row.links());
+      encodeMetadata(row, row.links());
     } else {
       copyToHead(slab, row.recordOffset + SUB_AT, keyLengthAt(row) - SUB_AT);
     }
@@ -147,7 +147,7 @@ final class RecordCodec {
     return to.putInt(0, (int) crc.getValue());
   }
 
-  private void encodeDescription(Row row, Links links) {
+  private void encodeMetadata(Row row, Links links) {
     head.putVarint(row.sub);
     head.putVarint(row.version);
     if (row.leaseId != 0) {
@@ -167,7 +167,7 @@ final class RecordCodec {
    * Copies a row's record out of its slab. The slab's record always includes the key, so the key is
    * stripped unless {@code keyInside} is set.
    */
-  private ByteBuffer encodeAgain(
+  private ByteBuffer encodeFromSlab(
       Row row, SlabAllocator.Slab slab, boolean keyInside, int prefixBytes) {
     ByteBuffer to = buffer(prefixBytes + row.recordLength).position(prefixBytes);
     int start = row.recordOffset;
@@ -214,7 +214,7 @@ final class RecordCodec {
   }
 
   /** Returns a buffer over a record, positioned at the links length. */
-  private static ByteBuffer linksIn(ByteBuffer view, int start) {
+  private static ByteBuffer bufferAtLinks(ByteBuffer view, int start) {
     ByteBuffer from = view.duplicate().position(start + Integer.BYTES);
     byte form = from.get();
     from.position(from.position() + 2 * Long.BYTES);
@@ -225,7 +225,7 @@ final class RecordCodec {
 
   /** Decodes the links of a record that has already been verified. */
   static Links linksOf(ByteBuffer view, int start, long main) {
-    ByteBuffer from = linksIn(view, start);
+    ByteBuffer from = bufferAtLinks(view, start);
     int linksLength = (int) getVarint(from);
     if (linksLength == 0) {
       return Links.NONE;
@@ -241,7 +241,7 @@ final class RecordCodec {
 
   /** Decodes {@link Links#previousMain} from a record that has already been verified. */
   static long previousMainOf(ByteBuffer view, int start, long main) {
-    ByteBuffer from = linksIn(view, start);
+    ByteBuffer from = bufferAtLinks(view, start);
     return getVarint(from) == 0 ? 0 : main + 1 - getVarint(from);
   }
 
@@ -320,7 +320,7 @@ final class RecordCodec {
       slot.payloadOffset = at;
       int end = slot.payloadOffset + (slot.reference ? 0 : slot.payloadLength);
       if (end != record.limit() || (form & ~FORM_KNOWN) != 0) {
-        throw damaged("has an invalid length or format", null);
+        throw corrupt("has an invalid length or format", null);
       }
       int checkedEnd = slot.payloadCrc == VersionSlot.UNCHECKED ? end : slot.payloadOffset;
       verify(keyLength == 0 ? rowKey : null, record, start, checkedEnd, stored);
@@ -328,7 +328,7 @@ final class RecordCodec {
         slot.key = record.duplicate().limit(keyOffset + keyLength).position(keyOffset);
       }
     } catch (IndexOutOfBoundsException | IllegalArgumentException e) {
-      throw damaged("is truncated", e);
+      throw corrupt("is truncated", e);
     }
   }
 
@@ -360,7 +360,7 @@ final class RecordCodec {
     slot.linksPending = false;
     Row row = slot.row;
     if (row != null) {
-      slot.takeLinks(row.links());
+      slot.copyLinks(row.links());
       return;
     }
     slot.clearLinks();
@@ -394,7 +394,7 @@ final class RecordCodec {
     crc.update(record.limit(checkedEnd).position(start + FORM_AT));
     record.limit(limit).position(start);
     if ((int) crc.getValue() != stored) {
-      throw damaged("does not match its checksum", null);
+      throw corrupt("does not match its checksum", null);
     }
   }
 
@@ -405,7 +405,7 @@ final class RecordCodec {
     crc.update(payload);
     payload.position(start);
     if (crc.getValue() != expected) {
-      throw damaged("has a payload that does not match its checksum", null);
+      throw corrupt("has a payload that does not match its checksum", null);
     }
   }
 
@@ -428,9 +428,9 @@ final class RecordCodec {
     return out.clear();
   }
 
-  EngineException damaged(String how, @Nullable Throwable cause) {
+  EngineException corrupt(String how, @Nullable Throwable cause) {
     return new EngineException(
-        EngineException.Kind.CORRUPT, "a record in " + where + " " + how, cause);
+        EngineException.Kind.CORRUPT, "a record in " + storeName + " " + how, cause);
   }
 
   private static long getVarint(ByteBuffer from) {
@@ -452,22 +452,22 @@ final class RecordCodec {
   /** Pools codecs and their buffers for reuse by readers. Thread-safe. */
   static final class Pool {
 
-    private static final int KEPT = 64;
+    private static final int CAPACITY = 64;
 
-    private final String where;
-    private final ArrayBlockingQueue<RecordCodec> free = new ArrayBlockingQueue<>(KEPT);
+    private final String storeName;
+    private final ArrayBlockingQueue<RecordCodec> free = new ArrayBlockingQueue<>(CAPACITY);
 
-    Pool(String where) {
-      this.where = where;
+    Pool(String storeName) {
+      this.storeName = storeName;
     }
 
     RecordCodec take() {
       RecordCodec kept = free.poll();
-      return kept == null ? new RecordCodec(where) : kept;
+      return kept == null ? new RecordCodec(storeName) : kept;
     }
 
     /** Returns a codec to the pool, or discards it if the pool is full. */
-    void give(RecordCodec codec) {
+    void release(RecordCodec codec) {
       free.offer(codec);
     }
   }

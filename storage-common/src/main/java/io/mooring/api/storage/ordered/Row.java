@@ -47,7 +47,7 @@ final class Row extends HeapRow {
    * Whether the store may contain a tombstone for this key, which must be deleted when this row is
    * merged.
    */
-  final boolean deadBefore;
+  final boolean mayHaveStoredTombstone;
 
   /**
    * The change that this one replaced in the overlay. Cleared once this change is in the history.
@@ -68,7 +68,7 @@ final class Row extends HeapRow {
    * @param payloadLength the payload's length, even if the payload itself was not read
    * @param links null if only the version's metadata was read
    */
-  Row(Version change, int payloadLength, @Nullable Links links, boolean deadBefore) {
+  Row(Version change, int payloadLength, @Nullable Links links, boolean mayHaveStoredTombstone) {
     super(
         change.key(),
         change.modRevision(),
@@ -80,7 +80,7 @@ final class Row extends HeapRow {
     this.checksum = payload == null ? 0 : RowChecksum.of(key, payload);
     this.payloadLength = payloadLength;
     this.links = links;
-    this.deadBefore = deadBefore;
+    this.mayHaveStoredTombstone = mayHaveStoredTombstone;
     slab = null;
     recordOffset = 0;
     recordLength = 0;
@@ -95,17 +95,18 @@ final class Row extends HeapRow {
         described.version,
         described.leaseId);
     payloadLength = described.payloadLength;
-    deadBefore = described.deadBefore;
+    mayHaveStoredTombstone = described.mayHaveStoredTombstone;
     payload = null;
     links = described.links == Links.NONE ? Links.NONE : null;
     this.slab = slab;
     this.recordOffset = recordOffset;
     this.recordLength = recordLength;
-    checksum = described.hasPayload() ? described.checksum : RowChecksum.of(key, inSlab(slab));
+    checksum =
+        described.hasPayload() ? described.checksum : RowChecksum.of(key, payloadSlice(slab));
   }
 
   /** Returns a copy of this row that is backed by a record in a slab. */
-  Row in(SlabAllocator.Slab newSlab, int offset, int length) {
+  Row withSlab(SlabAllocator.Slab newSlab, int offset, int length) {
     return new Row(this, newSlab, offset, length);
   }
 
@@ -116,7 +117,7 @@ final class Row extends HeapRow {
   /** Verifies and returns the payload, which must be present. The array must not be modified. */
   byte[] payload() {
     byte[] bytes = unverifiedPayload();
-    check(RowChecksum.of(key, bytes));
+    checkChecksum(RowChecksum.of(key, bytes));
     return bytes;
   }
 
@@ -147,25 +148,25 @@ final class Row extends HeapRow {
     if (from == null) {
       return ByteBuffer.wrap(payload()).asReadOnlyBuffer();
     }
-    ByteBuffer view = inSlab(from);
-    check(RowChecksum.of(key, view));
+    ByteBuffer view = payloadSlice(from);
+    checkChecksum(RowChecksum.of(key, view));
     return view;
   }
 
   /** Throws if the key or payload has been corrupted since the row was created. */
   void verify() {
     if (slab != null) {
-      check(RowChecksum.of(key, inSlab(slab)));
+      checkChecksum(RowChecksum.of(key, payloadSlice(slab)));
     } else if (payload != null) {
-      check(RowChecksum.of(key, payload));
+      checkChecksum(RowChecksum.of(key, payload));
     }
   }
 
-  private ByteBuffer inSlab(SlabAllocator.Slab from) {
+  private ByteBuffer payloadSlice(SlabAllocator.Slab from) {
     return from.view.slice(recordOffset + recordLength - payloadLength, payloadLength);
   }
 
-  private void check(int found) {
+  private void checkChecksum(int found) {
     if (found != checksum) {
       throw RowChecksum.mismatch(this);
     }

@@ -30,10 +30,10 @@ final class RowCache {
   private static final int EVICTION_SLOTS = 64;
 
   /** Larger rows are not cached, because they would evict too many others. */
-  static final int LARGEST_ROW_BYTES = 16 << 10;
+  static final int MAX_ROW_BYTES = 16 << 10;
 
   /** A full cache admits one in this many of the keys that missed twice. */
-  private static final int FULL_ADMISSION_PART = 64;
+  private static final int FULL_ADMISSION_INTERVAL = 64;
 
   private static final int ENTRY_OVERHEAD_BYTES = 40;
 
@@ -83,7 +83,7 @@ final class RowCache {
    * Records a miss, and returns whether the key's row is worth offering. May be called on any
    * thread.
    */
-  boolean admits(byte[] key) {
+  boolean shouldAdmit(byte[] key) {
     int hash = hash(key);
     int slot = hash & mask;
     int before = missedHash[slot];
@@ -93,7 +93,7 @@ final class RowCache {
       return before == 0 && used < maxBytes / 4; // a nearly empty cache admits on the first miss
     }
     boolean full = used > maxBytes - maxBytes / 8;
-    return !full || ++repeatedMisses % FULL_ADMISSION_PART == 0;
+    return !full || ++repeatedMisses % FULL_ADMISSION_INTERVAL == 0;
   }
 
   /**
@@ -104,7 +104,7 @@ final class RowCache {
   void offer(Row row, long asOfMain) {
     int slot = slot(row.key);
     int bytes = bytes(row);
-    if (bytes > LARGEST_ROW_BYTES || changedMain.get(slot) > asOfMain) {
+    if (bytes > MAX_ROW_BYTES || changedMain.get(slot) > asOfMain) {
       return;
     }
     for (int i = 0; usedBytes.get() + bytes > maxBytes; i++) {
@@ -118,7 +118,7 @@ final class RowCache {
   }
 
   /** Invalidates a key. The apply thread calls this before publishing a change to the key. */
-  void changed(byte[] key, long main) {
+  void invalidate(byte[] key, long main) {
     int slot = slot(key);
     changedMain.setRelease(slot, main); // publishing the commit afterward is a full fence
     evict(slot);

@@ -31,7 +31,7 @@ import java.util.List;
 final class SlabAllocator {
 
   /** A record larger than the slab size divided by this number stays on the heap. */
-  private static final int SMALLEST_SHARE = 16;
+  private static final int MAX_RECORD_DIVISOR = 16;
 
   /** Free slabs beyond this limit become {@link #surplus}. */
   private static final int MAX_FREE_BYTES = 64 << 20;
@@ -54,7 +54,7 @@ final class SlabAllocator {
   private final List<Slab> emptied = new ArrayList<>();
 
   /** Epochs that have ended but still have readers, oldest first. */
-  private final ArrayDeque<ReaderEpoch> past = new ArrayDeque<>();
+  private final ArrayDeque<ReaderEpoch> pastEpochs = new ArrayDeque<>();
 
   private ReaderEpoch epoch = new ReaderEpoch(0);
   private Slab current;
@@ -85,7 +85,7 @@ final class SlabAllocator {
    */
   Row add(Row row, ByteBuffer record) {
     int length = record.remaining();
-    if (length > slabBytes / SMALLEST_SHARE) {
+    if (length > slabBytes / MAX_RECORD_DIVISOR) {
       return row;
     }
     if (current.usedBytes + length > slabBytes) {
@@ -100,7 +100,7 @@ final class SlabAllocator {
     slab.bytes.put(offset, record, record.position(), length);
     slab.usedBytes += length;
     slab.liveRows++;
-    return row.in(slab, offset, length);
+    return row.withSlab(slab, offset, length);
   }
 
   private Slab take() {
@@ -142,7 +142,7 @@ final class SlabAllocator {
 
   /**
    * Returns the epoch for the next heap state, which is a new one if any slab has been emptied. The
-   * caller must publish the state and then call {@link #published}.
+   * caller must publish the state and then call {@link #onPublished}.
    */
   ReaderEpoch nextEpoch() {
     return emptied.isEmpty() ? epoch : new ReaderEpoch(epoch.number + 1);
@@ -152,7 +152,7 @@ final class SlabAllocator {
    * Records that a heap state with the given epoch has been published. From then on, previously
    * emptied slabs are visible only to readers of earlier states.
    */
-  void published(ReaderEpoch newEpoch) {
+  void onPublished(ReaderEpoch newEpoch) {
     if (newEpoch == epoch) {
       return;
     }
@@ -160,17 +160,17 @@ final class SlabAllocator {
       retired.add(new Retired(slab, epoch.number));
     }
     emptied.clear();
-    past.add(epoch);
+    pastEpochs.add(epoch);
     epoch = newEpoch;
   }
 
   private void reclaim() {
-    past.removeIf(ended -> !ended.hasReaders());
+    pastEpochs.removeIf(ended -> !ended.hasReaders());
     for (Iterator<Retired> all = retired.iterator(); all.hasNext(); ) {
       Retired next = all.next();
-      if (!seen(next)) {
+      if (!isVisibleToReaders(next)) {
         all.remove();
-        assert poisoned(next.slab());
+        assert poison(next.slab());
         if (free.size() < maxFreeSlabs) {
           free.add(next.slab());
         } else {
@@ -181,7 +181,7 @@ final class SlabAllocator {
   }
 
   /** Overwrites a free slab, so that tests detect readers that still use it. */
-  private static boolean poisoned(Slab slab) {
+  private static boolean poison(Slab slab) {
     byte[] poison = new byte[4 << 10];
     Arrays.fill(poison, (byte) 0xdb);
     for (int at = 0, end = slab.bytes.capacity(); at < end; at += poison.length) {
@@ -190,8 +190,8 @@ final class SlabAllocator {
     return true;
   }
 
-  private boolean seen(Retired retiredSlab) {
-    for (ReaderEpoch ended : past) {
+  private boolean isVisibleToReaders(Retired retiredSlab) {
+    for (ReaderEpoch ended : pastEpochs) {
       if (ended.number >= retiredSlab.slab().firstEpoch
           && ended.number <= retiredSlab.lastEpoch()) {
         return true;

@@ -197,7 +197,7 @@ final class StoreMeta {
     }
     // Verify the checksum first, so that a flipped bit is not mistaken for another format.
     if (in.remaining() < Integer.BYTES * 2 || in.getInt(in.position()) != checksum(in)) {
-      throw damaged(where);
+      throw corrupt(where);
     }
     int format = in.getInt(in.position() + Integer.BYTES);
     if (format != FORMAT_VERSION && format != INLINE_FORMAT_VERSION) {
@@ -214,7 +214,7 @@ final class StoreMeta {
           null);
     }
     if (in.remaining() < FIXED_BYTES) {
-      throw damaged(where);
+      throw corrupt(where);
     }
     in.position(in.position() + Integer.BYTES * 2);
     meta.readNumbers(in);
@@ -252,7 +252,7 @@ final class StoreMeta {
     passWeight = in.getLong();
   }
 
-  private static EngineException damaged(String where) {
+  private static EngineException corrupt(String where) {
     return new EngineException(
         EngineException.Kind.CORRUPT,
         "the state record of " + where + " does not match its checksum",

@@ -36,7 +36,7 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
       HeapState heap =
           new HeapState(
               meta.state(),
-              newest(rows, slabs),
+              newestByKey(rows, slabs),
               ChangeWindow.empty(),
               PersistentTree.empty(),
               KeyCounts.none(partKeys),
@@ -62,14 +62,14 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
       while (hasRow) {
         ByteBuffer record = history.value();
         codec.decode(record, slot);
-        if (!merged.has(slot.key, slot.main)) {
+        if (!merged.isMerged(slot.key, slot.main)) {
           byte[] key = Buffers.toArray(slot.key);
           if (slot.payloadCrc != VersionSlot.UNCHECKED) {
             slot.payload(codec); // verifies the payload's checksum, which slab readers don't
           }
           // The store may contain a tombstone for this key, so have the merger delete it just in
           // case.
-          Row row = slabs.add(slot.description(key, true), record);
+          Row row = slabs.add(slot.toMetadataRow(key, true), record);
           rows.add(row.hasPayload() ? row : slot.toRow(key, true, true, codec));
         }
         hasRow = history.next();
@@ -82,7 +82,7 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
    * Builds a tree of each key's newest change. Sorting all changes and bulk-loading the tree is
    * faster than inserting them one by one.
    */
-  private static PersistentTree<Row> newest(List<Row> rows, SlabAllocator slabs) {
+  private static PersistentTree<Row> newestByKey(List<Row> rows, SlabAllocator slabs) {
     Row[] sorted = rows.toArray(new Row[0]);
     RowSort.byKey(sorted);
     TreeBuilder<Row> overlay = new TreeBuilder<>();
@@ -127,7 +127,7 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
      *
      * @param main must not be lower than in the previous call
      */
-    boolean has(ByteBuffer key, long main) {
+    boolean isMerged(ByteBuffer key, long main) {
       if (Space.compareKeys(key, passPosition) > 0) {
         return last.hasMerged(key, main);
       }

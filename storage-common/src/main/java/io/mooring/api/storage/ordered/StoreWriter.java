@@ -39,7 +39,7 @@ final class StoreWriter {
    * happens only if the new history exceeds the backlog limit divided by this number, so that
    * infrequent writes do not create one file each.
    */
-  private static final int IDLE_FLUSH_PART = 16;
+  private static final int IDLE_FLUSH_DIVISOR = 16;
 
   /**
    * Free space required per merged row. LMDB copies a whole page for each scattered row and can
@@ -137,7 +137,7 @@ final class StoreWriter {
     writtenIndex = meta.appliedIndex;
     format = meta.format();
     overlayBytes = merger.unmergedBytes();
-    copiesBelow = compactor.truncatesBelow();
+    copiesBelow = compactor.maxTruncatedBelow();
     thread = ownThread ? new Thread(this::run, engine.name() + "-writer") : null;
   }
 
@@ -159,15 +159,15 @@ final class StoreWriter {
 
   /** Runs one transaction if there is work to do. Only for a writer without a thread. */
   void step() {
-    run(() -> turn(0));
+    run(() -> runOnce(0));
   }
 
   private void run() {
     run(
         () -> {
           long waitNs = 0;
-          while (!backlog.finished()) {
-            waitNs = turn(waitNs);
+          while (!backlog.isFinished()) {
+            waitNs = runOnce(waitNs);
           }
         });
   }
@@ -176,10 +176,10 @@ final class StoreWriter {
     try {
       work.run();
     } catch (EngineException e) {
-      engine.reportFault(e);
+      engine.reportFailure(e);
     } catch (RuntimeException | Error e) {
       String message = "writing to " + config.directory() + " failed: " + e;
-      engine.reportFault(new EngineException(EngineException.Kind.IO, message, e));
+      engine.reportFailure(new EngineException(EngineException.Kind.IO, message, e));
     }
   }
 
@@ -188,13 +188,13 @@ final class StoreWriter {
    *
    * @return how long the next call may wait for commits, in nanoseconds
    */
-  private long turn(long waitNs) {
+  private long runOnce(long waitNs) {
     taken.clear();
     boolean flushSoon = backlog.take(transactionRows, profile.transactionBytes(), waitNs, taken);
     idle = taken.isEmpty() && (idle || waitNs > 0);
     boolean awaited = backlog.mergeAwaited();
     boolean catchUp = (idle && merger.hasUnmerged()) || (awaited && isOverlayFull());
-    catchUp |= mergesToSettle();
+    catchUp |= serveSettleRequest();
     if (compactor.phase() == Compactor.Phase.IDLE) {
       long target = compactTarget();
       if (target > meta.historyFrom) {
@@ -208,10 +208,10 @@ final class StoreWriter {
     }
     boolean compacting = compactor.phase() != Compactor.Phase.IDLE;
     if (!taken.isEmpty() || compacting || catchUp) {
-      transaction(compacting, catchUp);
+      runTransaction(compacting, catchUp);
     }
     if (awaited && !isOverlayFull()) {
-      backlog.merged();
+      backlog.markMerged();
     }
     if (flushSoon && sequence > flushedSequence) {
       flushedSequence = sequence;
@@ -223,7 +223,7 @@ final class StoreWriter {
     if (merger.hasUnmerged()) {
       return idle ? 0 : IDLE_NS;
     }
-    if (meta.historyWeight - idleFlushWeight > config.maxBacklogBytes() / IDLE_FLUSH_PART) {
+    if (meta.historyWeight - idleFlushWeight > config.maxBacklogBytes() / IDLE_FLUSH_DIVISOR) {
       if (!idle) {
         return IDLE_NS;
       }
@@ -239,7 +239,7 @@ final class StoreWriter {
    *
    * @return whether the request is waiting for rows to be merged
    */
-  private boolean mergesToSettle() {
+  private boolean serveSettleRequest() {
     if (settleRequest == 0) {
       settleRequest = backlog.settleRequest();
       settleMain = meta.historyThrough;
@@ -252,7 +252,7 @@ final class StoreWriter {
       return true;
     }
     if (compactor.phase() == Compactor.Phase.IDLE && compactTarget() <= meta.historyFrom) {
-      backlog.settled(settleRequest);
+      backlog.markSettled(settleRequest);
       settleRequest = 0;
     }
     return false;
@@ -270,7 +270,7 @@ final class StoreWriter {
     return Math.min(meta.compactRevision, config.pins().lowest());
   }
 
-  private void transaction(boolean compacting, boolean catchUp) {
+  private void runTransaction(boolean compacting, boolean catchUp) {
     long startNs = clock.getAsLong();
     int changes = 0;
 
@@ -279,7 +279,7 @@ final class StoreWriter {
       if (compacting) {
         // Compact before appending, because the compactor reads only committed state and must be
         // able to reach the end of the history.
-        compactor.slice(txn, takenPuts());
+        compactor.runSlice(txn, takenPuts());
       }
       for (Backlog.PendingCommit commit : taken) {
         changes += commit.changes().length;
@@ -288,8 +288,8 @@ final class StoreWriter {
       for (TableRow row : tableRows) {
         writeTableRow(txn, row);
       }
-      if (!meta.pruning && layout.prunes(meta, meta.writtenBytes - openedAtBytes)) {
-        compactor.stopTruncating();
+      if (!meta.pruning && layout.shouldPrune(meta, meta.writtenBytes - openedAtBytes)) {
+        compactor.switchToPruning();
       }
       int rows = Math.max(merger.quota(changes), catchUp ? CATCH_UP_ROWS : 0);
       merger.merge(txn, rows <= MIN_MERGE_ROWS ? rows : Math.min(rows, mergeRowsWithinSpace()));
@@ -302,16 +302,16 @@ final class StoreWriter {
       txn.commit(sequence);
     }
     long tookNs = clock.getAsLong() - startNs;
-    adapt(tookNs);
+    adaptTransactionSize(tookNs);
     format = meta.format();
     overlayBytes = merger.unmergedBytes();
-    copiesBelow = compactor.truncatesBelow();
+    copiesBelow = compactor.maxTruncatedBelow();
     reclaimedBytes = meta.reclaimedBytes;
     removedVersions = compactor.removedVersions();
-    engine.flushed(
+    engine.onFlushed(
         new Trimmer.FlushResult(
             merger.takeMerged(), merger.takeSuperseded(), tableRows, meta.historyThrough));
-    backlog.written(sequence);
+    backlog.markWritten(sequence);
     config.listener().wrote(tookNs); // last: the maintenance it triggers needs the flush result
     if (compacting && compactor.phase() == Compactor.Phase.IDLE) {
       reclaimedRevision = meta.historyFrom;
@@ -358,7 +358,7 @@ final class StoreWriter {
    * slowly and has a minimum, because on a disk with slow syncs, smaller transactions would only
    * cause more syncs.
    */
-  private void adapt(long tookNs) {
+  private void adaptTransactionSize(long tookNs) {
     int most = profile.transactionRows();
     if (tookNs > profile.transactionNs()) {
       int least = Math.min(most, MIN_TRANSACTION_ROWS);
@@ -389,7 +389,7 @@ final class StoreWriter {
 
   private void append(StoreTxn txn, Row row, Row[] seeds) {
     if (replacesTruncated(row)) {
-      keepReplaced(txn, row, seeds);
+      copyReplacedToBase(txn, row, seeds);
     }
     byte[] revision = RevisionKey.of(row.main, row.sub);
     txn.append(Space.HISTORY, revision, codec.encode(row, true, 0));
@@ -411,7 +411,7 @@ final class StoreWriter {
    * Copies the version that a row replaces to {@code base}. That version has been truncated from
    * the history and is about to be overwritten in {@code latest}, where it was merged long ago.
    */
-  private void keepReplaced(StoreTxn txn, Row row, Row[] seeds) {
+  private void copyReplacedToBase(StoreTxn txn, Row row, Row[] seeds) {
     Row replaced = null;
     ByteBuffer stored = txn.get(Space.LATEST, row.key);
     if (stored != null) {
@@ -424,7 +424,7 @@ final class StoreWriter {
     }
     Links links = row.links();
     if (replaced == null || replaced.compareRevision(links.previousMain, links.previousSub) != 0) {
-      throw codec.damaged("does not match the version that a change replaces", null);
+      throw codec.corrupt("does not match the version that a change replaces", null);
     }
     byte[] revision = RevisionKey.of(replaced.main, replaced.sub);
     ByteBuffer kept = codec.encode(replaced, true, Compactor.BaseRow.PREFIX_BYTES);
@@ -443,9 +443,9 @@ final class StoreWriter {
   }
 
   /** Blocks until the writer has written the whole backlog and its thread has exited. */
-  void awaitEnd() {
+  void awaitTermination() {
     if (thread == null) {
-      while (!backlog.finished()) {
+      while (!backlog.isFinished()) {
         step();
       }
       return;

@@ -44,7 +44,8 @@ final class Trimmer {
    *
    * @param logicalBytes the current logical size, to record in the new state
    * @return the trimmed state, which the caller must publish and then {@linkplain
-   *     SlabAllocator#published report to the allocator}, or the same state if nothing has changed
+   *     SlabAllocator#onPublished report to the allocator}, or the same state if nothing has
+   *     changed
    */
   HeapState trim(HeapState old, long logicalBytes, int maxRows) {
     if (!hasWork() && logicalBytes == old.state().logicalBytes()) {

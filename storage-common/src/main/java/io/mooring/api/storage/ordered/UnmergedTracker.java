@@ -19,12 +19,12 @@ final class UnmergedTracker {
    * Number of spans for the history replayed at startup. Their individual weights are unknown at
    * that point.
    */
-  private static final int FOUND_SPANS = 64;
+  private static final int RECOVERED_SPANS = 64;
 
   private final long spanWeight;
-  private long[] firstMain = new long[FOUND_SPANS];
-  private long[] weightBefore = new long[FOUND_SPANS];
-  private int[] waiting = new int[FOUND_SPANS];
+  private long[] firstMain = new long[RECOVERED_SPANS];
+  private long[] weightBefore = new long[RECOVERED_SPANS];
+  private int[] waiting = new int[RECOVERED_SPANS];
 
   /** The spans in use are {@code [first, end)}. Earlier spans have no unmerged changes left. */
   private int first;
@@ -42,7 +42,7 @@ final class UnmergedTracker {
     newestMain = meta.historyThrough;
     long revisions = meta.historyThrough - meta.mergedThrough;
     long weight = meta.historyWeight - meta.mergedWeight;
-    int spans = (int) Math.min(FOUND_SPANS, revisions);
+    int spans = (int) Math.min(RECOVERED_SPANS, revisions);
     for (int i = 0; i < spans; i++) {
       firstMain[i] = meta.mergedThrough + 1 + revisions * i / spans;
       weightBefore[i] = meta.mergedWeight + weight / spans * i;
@@ -65,16 +65,16 @@ final class UnmergedTracker {
     // revision.
     if (first == end
         || (main > newestMain && historyWeight - weightBefore[end - 1] >= spanWeight)) {
-      begin(main, historyWeight);
+      beginSpan(main, historyWeight);
     }
     newestMain = main;
     waiting[end - 1]++;
   }
 
-  private void begin(long main, long historyWeight) {
+  private void beginSpan(long main, long historyWeight) {
     if (end == firstMain.length) {
       int used = end - first;
-      int size = Math.max(FOUND_SPANS, used * 2);
+      int size = Math.max(RECOVERED_SPANS, used * 2);
       firstMain = Arrays.copyOf(Arrays.copyOfRange(firstMain, first, end), size);
       weightBefore = Arrays.copyOf(Arrays.copyOfRange(weightBefore, first, end), size);
       waiting = Arrays.copyOf(Arrays.copyOfRange(waiting, first, end), size);

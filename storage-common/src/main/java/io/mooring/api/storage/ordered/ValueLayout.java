@@ -137,12 +137,12 @@ public final class ValueLayout {
    *
    * @param newBytes the bytes written since the store was opened
    */
-  boolean prunes(StoreMeta meta, long newBytes) {
+  boolean shouldPrune(StoreMeta meta, long newBytes) {
     long storedBytes = meta.writtenBytes - meta.reclaimedBytes;
     return meta.keyCount >= pruningKeys || Math.min(storedBytes, newBytes) >= pruningBytes;
   }
 
-  boolean separates(StoreMeta meta, Row row) {
+  boolean shouldSeparate(StoreMeta meta, Row row) {
     return meta.pruning && row.payloadLength >= separatePayloadBytes(meta.keyCount);
   }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class VersionSlot {
 
-  private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
+  private static final ByteBuffer EMPTY = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
   long main;
   int sub;
@@ -41,10 +41,10 @@ final class VersionSlot {
   int linksLength;
 
   /** The key inside the stored record. Set only by records that contain their key. */
-  ByteBuffer key = NOTHING;
+  ByteBuffer key = EMPTY;
 
   /** The borrowed buffer that contains the payload, and the payload's location in it. */
-  ByteBuffer payloadHolder = NOTHING;
+  ByteBuffer payloadHolder = EMPTY;
 
   int payloadOffset;
   int payloadLength;
@@ -59,7 +59,7 @@ final class VersionSlot {
 
   /**
    * Whether the record only refers to a payload in the history; see {@link
-   * StoreReads#fetchPayload}.
+   * StoreReader#fetchPayload}.
    */
   boolean reference;
 
@@ -71,7 +71,7 @@ final class VersionSlot {
   }
 
   /** Loads a heap row into the slot. */
-  void show(Row shown) {
+  void load(Row shown) {
     row = shown;
     reference = false;
     linksPending = true;
@@ -85,7 +85,7 @@ final class VersionSlot {
   }
 
   /** Copies the given links into the slot. Only historical reads need them. */
-  void takeLinks(Links links) {
+  void copyLinks(Links links) {
     previousMain = links.previousMain;
     previousSub = links.previousSub;
     previousBytes = links.previousBytes;
@@ -131,7 +131,7 @@ final class VersionSlot {
 
   private ByteBuffer narrow(ByteBuffer payload, RecordCodec codec) {
     if (reference) {
-      throw codec.damaged("at revision " + main + "." + sub + " is missing its value", null);
+      throw codec.corrupt("at revision " + main + "." + sub + " is missing its value", null);
     }
     payload.limit(payloadOffset + payloadLength).position(payloadOffset);
     if (payloadCrc != UNCHECKED) {
@@ -157,12 +157,12 @@ final class VersionSlot {
       return shown;
     }
     byte[] payload = withPayload ? Buffers.toArray(payload(codec)) : null;
-    return new Row(described(rowKey, payload), payloadLength, links(), deadBefore);
+    return new Row(newVersion(rowKey, payload), payloadLength, links(), deadBefore);
   }
 
   /** Returns the change as a heap row without its payload and links. */
-  Row description(byte[] rowKey, boolean deadBefore) {
-    return new Row(described(rowKey, null), payloadLength, null, deadBefore);
+  Row toMetadataRow(byte[] rowKey, boolean deadBefore) {
+    return new Row(newVersion(rowKey, null), payloadLength, null, deadBefore);
   }
 
   /**
@@ -175,10 +175,10 @@ final class VersionSlot {
       return shown.toVersion(withPayload);
     }
     byte[] payload = withPayload ? Buffers.toArray(payload(codec)) : null;
-    return described(versionKey, payload);
+    return newVersion(versionKey, payload);
   }
 
-  private Version described(byte[] versionKey, byte @Nullable [] payload) {
+  private Version newVersion(byte[] versionKey, byte @Nullable [] payload) {
     return new Version(versionKey, createRevision, main, sub, version, leaseId, payload);
   }
 

@@ -42,12 +42,12 @@ public final class PersistentTree<V> implements TreeReader<V> {
 
   @Override
   public @Nullable V get(byte[] key) {
-    return Search.get(root, key);
+    return TreeSearch.get(root, key);
   }
 
   /** Returns the number of keys less than the given key, in O(log n). */
   public long rank(byte[] key) {
-    return Search.rank(root, key);
+    return TreeSearch.rank(root, key);
   }
 
   /**
@@ -56,17 +56,17 @@ public final class PersistentTree<V> implements TreeReader<V> {
    * @throws IndexOutOfBoundsException if the rank is negative or not less than the size
    */
   public V valueAt(long rank) {
-    return Search.valueAt(root, Objects.checkIndex(rank, size()));
+    return TreeSearch.valueAt(root, Objects.checkIndex(rank, size()));
   }
 
   @Override
   public long count(byte[] from, byte @Nullable [] to) {
-    return Search.count(root, from, to);
+    return TreeSearch.count(root, from, to);
   }
 
   /** Returns a cursor positioned before the first entry. */
   public TreeCursor<V> cursor() {
-    return cursor(Search.NO_BYTES, null);
+    return cursor(TreeSearch.NO_BYTES, null);
   }
 
   @Override

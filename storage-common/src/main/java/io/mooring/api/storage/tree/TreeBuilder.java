@@ -12,7 +12,7 @@ import java.util.List;
 public final class TreeBuilder<V> {
 
   /** Entries per new node. The spare capacity keeps the first inserts from splitting every node. */
-  private static final int FILL = TreeNode.MERGED_MAX;
+  private static final int FILL = TreeNode.MAX_MERGED_ENTRIES;
 
   /** No editor ever gets this token, so the nodes never change after the build. */
   private final Object token = new Object();

@@ -64,7 +64,7 @@ public final class TreeCursor<V> {
 
   /** Returns the current entry's value. Valid only after {@link #next} has returned true. */
   public V value() {
-    return Search.value(leaf, index);
+    return TreeSearch.value(leaf, index);
   }
 
   private void setEnd() {

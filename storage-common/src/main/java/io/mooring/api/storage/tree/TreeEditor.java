@@ -25,7 +25,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
   // Additional results of the recursive methods, besides the node that they return.
   private @Nullable V previous;
   private @Nullable TreeNode splitRight;
-  private byte[] splitKey = Search.NO_BYTES;
+  private byte[] splitKey = TreeSearch.NO_BYTES;
 
   TreeEditor(TreeNode root, int height) {
     this.root = root;
@@ -39,12 +39,12 @@ public final class TreeEditor<V> implements TreeReader<V> {
 
   @Override
   public @Nullable V get(byte[] key) {
-    return Search.get(root, key);
+    return TreeSearch.get(root, key);
   }
 
   @Override
   public long count(byte[] from, byte @Nullable [] to) {
-    return Search.count(root, from, to);
+    return TreeSearch.count(root, from, to);
   }
 
   @Override
@@ -134,12 +134,12 @@ public final class TreeEditor<V> implements TreeReader<V> {
   private TreeNode putIntoLeaf(Leaf leaf, byte[] key, V value) {
     int found = leaf.find(key);
     if (found >= 0) {
-      previous = Search.value(leaf, found);
+      previous = TreeSearch.value(leaf, found);
       leaf.values[found] = value;
       return leaf;
     }
     int at = -found - 1;
-    if (leaf.count < TreeNode.MAX) {
+    if (leaf.count < TreeNode.MAX_ENTRIES) {
       leaf.insert(at, key, value);
       return leaf;
     }
@@ -147,7 +147,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
     int middle = splitPoint(at);
     right.append(leaf, middle, leaf.count);
     leaf.truncate(middle);
-    if (at <= middle && middle < TreeNode.MAX) {
+    if (at <= middle && middle < TreeNode.MAX_ENTRIES) {
       leaf.insert(at, key, value);
     } else {
       right.insert(at - middle, key, value);
@@ -158,7 +158,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
   }
 
   private void insertChild(Branch branch, int at, byte[] separator, TreeNode child) {
-    if (branch.count < TreeNode.MAX) {
+    if (branch.count < TreeNode.MAX_ENTRIES) {
       branch.insert(at, separator, child);
       return;
     }
@@ -171,7 +171,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
       right.append(branch, middle, branch.count, branch.keys[middle]);
     }
     branch.truncate(middle);
-    if (at <= middle && middle < TreeNode.MAX) {
+    if (at <= middle && middle < TreeNode.MAX_ENTRIES) {
       branch.insert(at, separator, child);
       branch.size = total - right.size;
     } else {
@@ -188,7 +188,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
    * nodes.
    */
   private static int splitPoint(int insertAt) {
-    return insertAt == TreeNode.MAX ? TreeNode.MAX : TreeNode.MAX / 2;
+    return insertAt == TreeNode.MAX_ENTRIES ? TreeNode.MAX_ENTRIES : TreeNode.MAX_ENTRIES / 2;
   }
 
   /**
@@ -214,13 +214,13 @@ public final class TreeEditor<V> implements TreeReader<V> {
     TreeNode child = remove(branch.child(at), key, remover);
     branch.children[at] = child;
     branch.size -= sizeBefore - child.size();
-    if (child.count <= TreeNode.SPARSE) {
-      mergeWithNeighbour(branch, at);
+    if (child.count <= TreeNode.MERGE_THRESHOLD) {
+      mergeWithSibling(branch, at);
     }
     return branch;
   }
 
-  private void mergeWithNeighbour(Branch branch, int at) {
+  private void mergeWithSibling(Branch branch, int at) {
     int count = branch.child(at).count;
     if (at > 0 && mergeable(branch.child(at - 1).count, count)) {
       merge(branch, at - 1);
@@ -234,7 +234,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
 
   /** An empty node is always merged, no matter how full its sibling is. */
   private static boolean mergeable(int left, int right) {
-    return left + right <= TreeNode.MERGED_MAX || left == 0 || right == 0;
+    return left + right <= TreeNode.MAX_MERGED_ENTRIES || left == 0 || right == 0;
   }
 
   /** Moves the content of child {@code at + 1} into child {@code at}. */

@@ -20,31 +20,31 @@ abstract class TreeNode {
   /**
    * Maximum entries per node. A random put copies a leaf, which at 32 entries is under 500 bytes.
    */
-  static final int MAX = 32;
+  static final int MAX_ENTRIES = 32;
 
   /** A node with this many entries or fewer tries to merge with a sibling. */
-  static final int SPARSE = MAX / 4;
+  static final int MERGE_THRESHOLD = MAX_ENTRIES / 4;
 
   /**
    * Maximum entries after a merge. The spare capacity keeps the next put from splitting the merged
    * node.
    */
-  static final int MERGED_MAX = MAX * 3 / 4;
+  static final int MAX_MERGED_ENTRIES = MAX_ENTRIES * 3 / 4;
 
   /** Bounds the memory of a node whose keys are very long. */
   private static final int MAX_PREFIX_BYTES = 256;
 
   final Object owner;
-  final byte[][] keys = new byte[MAX][];
+  final byte[][] keys = new byte[MAX_ENTRIES][];
   int count;
 
   /**
    * A common prefix of all compared keys, though not always the longest one. Shared between copies
    * of a node.
    */
-  private byte[] prefix = Search.NO_BYTES;
+  private byte[] prefix = TreeSearch.NO_BYTES;
 
-  private final int[] heads = new int[MAX];
+  private final int[] heads = new int[MAX_ENTRIES];
 
   TreeNode(Object owner) {
     this.owner = owner;
@@ -173,7 +173,7 @@ abstract class TreeNode {
 
   /** A leaf: keys and their values. */
   static final class Leaf extends TreeNode {
-    final Object[] values = new Object[MAX];
+    final Object[] values = new Object[MAX_ENTRIES];
 
     Leaf(Object owner) {
       super(owner);
@@ -234,7 +234,7 @@ abstract class TreeNode {
    * child i and above every key of child i-1. {@code keys[0]} is never compared.
    */
   static final class Branch extends TreeNode {
-    final @Nullable TreeNode[] children = new TreeNode[MAX];
+    final @Nullable TreeNode[] children = new TreeNode[MAX_ENTRIES];
     long size;
 
     Branch(Object owner) {

@@ -69,25 +69,29 @@ class KeyFilterTest {
     KeyFilter filter = new KeyFilter(1 << 20, 100);
     try (MvccEngine engine = withEvenKeys();
         Snapshot keys = engine.snapshot()) {
-      IntStream.range(0, KEYS / 16).forEach(i -> filter.missed());
+      IntStream.range(0, KEYS / 16).forEach(i -> filter.recordMiss());
       assertThat(filter.hasWork(KEYS)).isTrue();
       filter.advance(keys);
-      assertThat(filter.excludes(key(2 * KEYS - 1))).as("not walked yet").isFalse();
-      for (filter.missed(); filter.hasWork(KEYS); filter.missed()) {
+      assertThat(filter.isDefinitelyAbsent(key(2 * KEYS - 1))).as("not walked yet").isFalse();
+      for (filter.recordMiss(); filter.hasWork(KEYS); filter.recordMiss()) {
         filter.advance(keys);
       }
     }
-    assertThat(IntStream.range(0, KEYS).filter(i -> filter.excludes(key(2 * i)))).isEmpty();
-    assertThat(IntStream.range(0, KEYS).filter(i -> !filter.excludes(key(2 * i + 1))).count())
+    assertThat(IntStream.range(0, KEYS).filter(i -> filter.isDefinitelyAbsent(key(2 * i))))
+        .isEmpty();
+    assertThat(
+            IntStream.range(0, KEYS)
+                .filter(i -> !filter.isDefinitelyAbsent(key(2 * i + 1)))
+                .count())
         .isLessThan(KEYS / 100);
   }
 
   @Test
   void noneIsBuiltForFewMissesOrTooManyKeys() {
     KeyFilter filter = new KeyFilter(1 << 10, 100);
-    IntStream.range(0, 99).forEach(i -> filter.missed());
+    IntStream.range(0, 99).forEach(i -> filter.recordMiss());
     assertThat(filter.hasWork(10)).isFalse();
-    IntStream.range(0, KEYS).forEach(i -> filter.missed());
+    IntStream.range(0, KEYS).forEach(i -> filter.recordMiss());
     assertThat(filter.hasWork(10)).isTrue();
     assertThat(filter.hasWork(KEYS)).isFalse();
     assertThat(filter.usedBytes()).isZero();

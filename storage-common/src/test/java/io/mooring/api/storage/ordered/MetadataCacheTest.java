@@ -66,7 +66,7 @@ class MetadataCacheTest {
   }
 
   private static void assertDescribes(Row cached, Row newest) {
-    assertThat(newest.tombstone() || newest.deadBefore).isFalse();
+    assertThat(newest.tombstone() || newest.mayHaveStoredTombstone).isFalse();
     assertThat(whatAWriteTakesFrom(cached)).isEqualTo(whatAWriteTakesFrom(newest));
   }
 

@@ -63,7 +63,7 @@ class RecordCodecTest {
       if (inside) {
         assertThat(Buffers.toArray(slot.key)).isEqualTo(row.key);
       }
-      Row back = slot.toRow(row.key, true, row.deadBefore, codec);
+      Row back = slot.toRow(row.key, true, row.mayHaveStoredTombstone, codec);
       assertSame(back, row);
     }
   }

@@ -13,11 +13,11 @@ class RowCacheTest {
   @Test
   void aScanOfManyKeysReplacesNothingButAKeyThatIsReadAgainGetsIn() {
     RowCache cache = new RowCache(32 << 10);
-    IntStream.range(1, 10_000).forEach(i -> cache.admits(key(i)));
-    assertThat(IntStream.range(10_000, 20_000).filter(i -> cache.admits(key(i))).count())
+    IntStream.range(1, 10_000).forEach(i -> cache.shouldAdmit(key(i)));
+    assertThat(IntStream.range(10_000, 20_000).filter(i -> cache.shouldAdmit(key(i))).count())
         .isLessThan(10);
-    assertThat(cache.admits(key(7))).isFalse();
-    assertThat(cache.admits(key(7))).isTrue();
+    assertThat(cache.shouldAdmit(key(7))).isFalse();
+    assertThat(cache.shouldAdmit(key(7))).isTrue();
   }
 
   @Test
@@ -38,7 +38,7 @@ class RowCacheTest {
     int admitted = 0;
     for (int i = 0; i < 200_000; i++) {
       byte[] key = key(random.nextInt(10_000));
-      if (cache.newest(key) == null && cache.admits(key)) {
+      if (cache.newest(key) == null && cache.shouldAdmit(key)) {
         cache.offer(
             new Row(new Version(key, 2, 2, 0, 1, 0, new byte[850]), 850, Links.NONE, false), 2);
         admitted++;
@@ -46,7 +46,7 @@ class RowCacheTest {
     }
 
     assertThat(admitted).isLessThan(4_000);
-    assertThat(IntStream.range(0, 65).anyMatch(i -> cache.admits(key(-1)))).isTrue();
+    assertThat(IntStream.range(0, 65).anyMatch(i -> cache.shouldAdmit(key(-1)))).isTrue();
   }
 
   private static byte[] key(int number) {

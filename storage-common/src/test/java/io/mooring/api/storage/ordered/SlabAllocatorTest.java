@@ -42,7 +42,7 @@ class SlabAllocatorTest {
   }
 
   private void publish() {
-    slabs.published(slabs.nextEpoch());
+    slabs.onPublished(slabs.nextEpoch());
   }
 
   @Test
@@ -71,7 +71,7 @@ class SlabAllocatorTest {
       }
       rows.forEach(each -> used.add(each.slab));
       rows.forEach(limited::release);
-      limited.published(limited.nextEpoch());
+      limited.onPublished(limited.nextEpoch());
     }
     assertThat(used).as("the slabs of one burst, and the current one").hasSize(11);
   }

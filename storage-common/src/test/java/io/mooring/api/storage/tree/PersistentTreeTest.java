@@ -74,7 +74,7 @@ class PersistentTreeTest {
     }
     int[] leaves = new int[1];
     assertThat(validate(editor.freeze(), leaves)).isEqualTo(64 * 64);
-    assertThat(leaves[0]).isEqualTo(64 * 64 / TreeNode.MAX);
+    assertThat(leaves[0]).isEqualTo(64 * 64 / TreeNode.MAX_ENTRIES);
   }
 
   /**

@@ -52,7 +52,7 @@ final class AnnouncementInvariants {
     return term(term).announcedIndex;
   }
 
-  void sends(Incarnation leader, Message.AppendEntries append) {
+  void onSend(Incarnation leader, Message.AppendEntries append) {
     Term term = term(append.term());
     for (Entry entry : append.entries()) {
       if (entry.kind() == Entry.Kind.CONFIG) {
@@ -86,7 +86,7 @@ final class AnnouncementInvariants {
     that(
         term.lastChangeIndex <= leader.apply.view().appliedIndex(),
         () -> violation(append, "while the change at " + term.lastChangeIndex + " is pending"));
-    raft.quorum(
+    raft.checkQuorum(
         leader,
         "R34 %s announces to member " + append.to(),
         voter -> voter == append.from() || voter == append.to());
@@ -104,13 +104,13 @@ final class AnnouncementInvariants {
   }
 
   /** Observes a message that has just been added to a member's inbox. */
-  void arrived(Incarnation life, Message message) {
+  void onArrival(Incarnation incarnation, Message message) {
     if (message instanceof Message.AppendEntries append) {
       term(append.term()).received.merge(append.to(), append.announcedIndex(), Math::max);
     } else if (message instanceof Message.Appended ack) {
-      recordSupport(life, ack, ack.acceptsAnnouncements());
+      recordSupport(incarnation, ack, ack.acceptsAnnouncements());
     } else if (message instanceof Message.ReadIndex read) {
-      recordSupport(life, read, read.acceptsAnnouncements());
+      recordSupport(incarnation, read, read.acceptsAnnouncements());
     }
   }
 
@@ -125,7 +125,7 @@ final class AnnouncementInvariants {
   }
 
   /** Checks a follower that has committed an index before any other member has. */
-  void commitsFirst(Incarnation follower, RaftStatus status) {
+  void checkFollowerCommit(Incarnation follower, RaftStatus status) {
     follower.world.count("commit by a follower");
     long index = status.commitIndex();
     that(
@@ -142,8 +142,8 @@ final class AnnouncementInvariants {
    * Whether a member's disk matches the log of the leader of {@code term} up to {@code index}.
    * Relies on log matching (R5).
    */
-  private static boolean isDurable(Incarnation life, long index, long term) {
-    EntryId last = life.log.last();
+  private static boolean isDurable(Incarnation incarnation, long index, long term) {
+    EntryId last = incarnation.log.last();
     return last.term() == term && last.index() >= index;
   }
 }

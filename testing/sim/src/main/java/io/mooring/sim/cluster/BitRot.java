@@ -28,17 +28,17 @@ final class BitRot {
   private BitRot() {}
 
   /** Flips a bit in a copy of a stopped member's newest segment. */
-  static void check(Member member) {
+  static void check(SimulatedMember member) {
     flip(member, member.disk.crash());
   }
 
   /** Flips a bit in the member's actual newest segment. */
-  static void damage(Member member) {
-    member.logDamaged = flip(member, member.disk);
+  static void damage(SimulatedMember member) {
+    member.logCorrupt = flip(member, member.disk);
   }
 
   /** Flips a bit, and returns whether the log then fails to open. */
-  private static boolean flip(Member member, SimFileStore disk) {
+  private static boolean flip(SimulatedMember member, SimFileStore disk) {
     SimLoop idle = member.world.scheduler.loop("bit rot");
     idle.kill(); // this log needs no additional segments
     SegmentLog log = SegmentLog.open(disk, member.logConfig(), idle, 0);
@@ -55,7 +55,7 @@ final class BitRot {
 
     try {
       log = SegmentLog.open(disk, member.logConfig(), idle, 0);
-    } catch (LogException refused) {
+    } catch (LogException rejected) {
       member.world.count("flipped bit found");
       return true;
     }

@@ -9,7 +9,7 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.ordered.HeapStore;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.ValueLayout;
-import io.mooring.damage.Dispute;
+import io.mooring.damage.HashMismatch;
 import io.mooring.raft.core.EntryId;
 import io.mooring.simulated.ConfigBuilder;
 import io.mooring.snapshot.EngineDirectories;
@@ -37,14 +37,14 @@ final class EngineStorage implements EngineDirectories {
   private Path live;
   private @Nullable Path next;
   private @Nullable EntryId announced;
-  private int made;
+  private int directoryCount;
   private final EngineKind kind;
   private final BooleanSupplier full;
 
   /** The durable data of ordered engines, by directory. */
   private final Map<Path, HeapStore.Disk> disks = new HashMap<>();
 
-  private final Map<Path, DecayingStore> stores = new HashMap<>();
+  private final Map<Path, CorruptibleStore> stores = new HashMap<>();
 
   /** The flaw of the live store. */
   Flaw flaw = Flaw.NONE;
@@ -59,7 +59,7 @@ final class EngineStorage implements EngineDirectories {
   private long inheritedIndex;
 
   /** Stands in for the {@code DISPUTED} file. */
-  Dispute dispute = Dispute.NONE;
+  HashMismatch hashMismatch = HashMismatch.NONE;
 
   /**
    * Creates the storage with one empty engine directory.
@@ -71,7 +71,7 @@ final class EngineStorage implements EngineDirectories {
     this.kind = kind;
     this.root = root;
     this.full = full;
-    this.live = make("engine");
+    this.live = createDirectory("engine");
   }
 
   /** Opens an engine, which {@link #crash} will close. */
@@ -90,26 +90,26 @@ final class EngineStorage implements EngineDirectories {
     return engine;
   }
 
-  private DecayingStore newStore(Path directory) {
-    DecayingStore store = new DecayingStore(disk(directory));
+  private CorruptibleStore newStore(Path directory) {
+    CorruptibleStore store = new CorruptibleStore(disk(directory));
     stores.put(directory, store);
     return store;
   }
 
   /** Makes the live engine's writes fail, if it is an ordered engine. Null clears the fault. */
   void failWrites(@Nullable EngineException fault) {
-    DecayingStore store = stores.get(live);
+    CorruptibleStore store = stores.get(live);
     if (store != null) {
       store.heap.failCommits(fault);
     }
   }
 
   /**
-   * See {@link DecayingStore#damage}. Returns false for the {@code memory} engine, which has no
+   * See {@link CorruptibleStore#damage}. Returns false for the {@code memory} engine, which has no
    * such rows.
    */
-  boolean damageRows(SplittableRandom random, boolean stale) {
-    DecayingStore store = stores.get(live);
+  boolean corruptionRows(SplittableRandom random, boolean stale) {
+    CorruptibleStore store = stores.get(live);
     if (store == null || !store.damage(random, stale)) {
       return false;
     }
@@ -120,7 +120,7 @@ final class EngineStorage implements EngineDirectories {
   /** Deletes all files of the live store, which must be closed. */
   void loseFiles() {
     remove(live);
-    live = make("engine");
+    live = createDirectory("engine");
     flaw = Flaw.LOST_DATA;
   }
 
@@ -160,7 +160,7 @@ final class EngineStorage implements EngineDirectories {
     next = source.next == null ? null : copy(source, source.next);
     announced = source.announced;
     inheritedIndex = source.inheritedIndex;
-    dispute = source.dispute;
+    hashMismatch = source.hashMismatch;
   }
 
   /** Closes all engines and deletes their directories, except for the live directory. */
@@ -177,9 +177,9 @@ final class EngineStorage implements EngineDirectories {
   }
 
   /** Completes or rolls back an engine switch that a crash interrupted. */
-  void settle(EntryId logBeginning) {
+  void recoverInterruptedSwitch(EntryId logBeginning) {
     if (announced != null && next != null && announced.equals(logBeginning)) {
-      adopt();
+      switchToNext();
     }
     announced = null;
     incomingFlaw = Flaw.NONE;
@@ -195,11 +195,11 @@ final class EngineStorage implements EngineDirectories {
   public Path prepareNext() {
     next = null;
     announced = null;
-    return make("engine");
+    return createDirectory("engine");
   }
 
   @Override
-  public void announce(EntryId last) {
+  public void markComplete(EntryId last) {
     announced = last;
     inheritedIndex = last.index();
     List<Path> all = List.copyOf(open.keySet());
@@ -207,7 +207,7 @@ final class EngineStorage implements EngineDirectories {
   }
 
   @Override
-  public void adopt() {
+  public void switchToNext() {
     live = java.util.Objects.requireNonNull(next, "no engine was announced");
     flaw = incomingFlaw;
     next = null;
@@ -239,16 +239,16 @@ final class EngineStorage implements EngineDirectories {
     }
   }
 
-  private Path make(String name) {
+  private Path createDirectory(String name) {
     try {
-      return Files.createDirectories(root.resolve(name + "-" + made++));
+      return Files.createDirectories(root.resolve(name + "-" + directoryCount++));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   private Path copy(EngineStorage source, Path from) {
-    Path to = make("engine");
+    Path to = createDirectory("engine");
     disks.put(to, source.disk(from).copy());
     try {
       for (Path file : FileOps.list(from)) {

@@ -33,7 +33,7 @@ final class FaultInjector {
   private final World world;
   private final SplittableRandom random;
   private final SimLoop loop;
-  private boolean over;
+  private boolean stopped;
   private long endedNs = Long.MAX_VALUE;
 
   FaultInjector(World world) {
@@ -49,62 +49,62 @@ final class FaultInjector {
   void start() {
     if (world.settings.partitions() && random.nextInt(3) == 0) {
       loop.timer(DEPOSE_NS, this::depose);
-      loop.timer(2 * DEPOSE_NS, this::later);
+      loop.timer(2 * DEPOSE_NS, this::scheduleNextFault);
     } else {
-      later();
+      scheduleNextFault();
     }
   }
 
   /** Ends all faults and restarts the members that are down. */
   void end() {
     endedNs = world.nowNs();
-    calm();
-    for (Member member : world.members()) {
+    stopNewFaults();
+    for (SimulatedMember member : world.members()) {
       member.disk.crashAtCall = Long.MAX_VALUE;
       member.disk.failSync = Long.MAX_VALUE;
-      free(member);
-      Incarnation life = member.life();
-      if (life != null) {
-        life.usualDisk();
+      freeDisk(member);
+      Incarnation incarnation = member.incarnation();
+      if (incarnation != null) {
+        incarnation.resetDiskLatency();
         member.engines.failWrites(null);
-        life.loops().forEach(SimLoop::resume);
+        incarnation.loops().forEach(SimLoop::resume);
       }
-      if (!member.up()) {
+      if (!member.isUp()) {
         world.start(member);
       }
     }
   }
 
   /** Stops injecting new faults and heals the network. */
-  void calm() {
-    over = true;
+  void stopNewFaults() {
+    stopped = true;
     world.network.calm();
-    world.transport.calm = true;
+    world.transport.lossless = true;
   }
 
   /** Returns when the faults ended, or a time in the future if they have not ended yet. */
-  long calmSinceNs() {
+  long faultFreeSinceNs() {
     return world.settings.hasFaults() || world.settings.fileCrashes() ? endedNs : 0;
   }
 
-  boolean isOver() {
-    return over;
+  boolean isStopped() {
+    return stopped;
   }
 
-  private void later() {
+  private void scheduleNextFault() {
     loop.timer(
         random.nextLong(PAUSE_NS),
         () -> {
-          if (!over) {
-            one();
-            later();
+          if (!stopped) {
+            injectRandomFault();
+            scheduleNextFault();
           }
         });
   }
 
-  private void one() {
+  private void injectRandomFault() {
     Settings settings = world.settings;
-    Member victim = world.anyMember();
+    SimulatedMember victim = world.anyMember();
     switch (random.nextInt(15)) {
       case 0, 1 -> {
         if (settings.crashes()) {
@@ -119,7 +119,7 @@ final class FaultInjector {
       }
       case 3, 4 -> {
         if (settings.partitions()) {
-          part();
+          partition();
         }
       }
       case 5, 6 -> {
@@ -144,11 +144,11 @@ final class FaultInjector {
       }
       case 10 -> {
         if (settings.fullDisks()) {
-          fill(victim);
+          fillDisk(victim);
         }
       }
       case 11 -> {
-        if (settings.fileCrashes() && victim.up()) {
+        if (settings.fileCrashes() && victim.isUp()) {
           victim.disk.crashAtCall = victim.disk.calls() + 1 + random.nextInt(8);
         }
       }
@@ -163,55 +163,57 @@ final class FaultInjector {
         }
       }
       default -> {
-        Incarnation life = victim.life();
-        if (settings.pauses() && life != null) {
+        Incarnation incarnation = victim.incarnation();
+        if (settings.pauses() && incarnation != null) {
           world.fault("pause");
-          life.clientLoop.pause(random.nextLong(PAUSE_NS)); // overflows its watch event queue
+          incarnation.clientLoop.pause(
+              random.nextLong(PAUSE_NS)); // overflows its watch event queue
         }
       }
     }
-    for (Member member : world.members()) {
-      if (!member.up() && !member.comesBack) {
-        member.comesBack = true;
+    for (SimulatedMember member : world.members()) {
+      if (!member.isUp() && !member.restartScheduled) {
+        member.restartScheduled = true;
         loop.timer(
-            random.nextLong(random.nextBoolean() ? DOWN_NS : PAUSE_NS), () -> comeBack(member));
+            random.nextLong(random.nextBoolean() ? DOWN_NS : PAUSE_NS),
+            () -> restartIfDown(member));
       }
     }
   }
 
-  private void comeBack(Member member) {
-    member.comesBack = false;
-    if (!member.up() && !member.buried) {
+  private void restartIfDown(SimulatedMember member) {
+    member.restartScheduled = false;
+    if (!member.isUp() && !member.deleted) {
       world.start(member);
     }
   }
 
-  private void crash(Member victim) {
-    if (victim.up()) {
-      world.count("crash of " + state(victim));
+  private void crash(SimulatedMember victim) {
+    if (victim.isUp()) {
+      world.count("crash of " + describeState(victim));
       world.crash(victim, random.nextInt(3) > 0);
     }
   }
 
-  private void failWrite(Member victim) {
-    Incarnation life = victim.life();
-    if (life != null && random.nextInt(3) == 0) {
-      life.failEngine();
+  private void failWrite(SimulatedMember victim) {
+    Incarnation incarnation = victim.incarnation();
+    if (incarnation != null && random.nextInt(3) == 0) {
+      incarnation.failEngine();
     } else {
       victim.disk.failSync = victim.disk.syncs() + 1 + random.nextInt(4);
     }
   }
 
-  private void part() {
+  private void partition() {
     world.fault("partition");
     world.members().stream()
-        .filter(Member::up)
-        .forEach(member -> world.count("partition with " + state(member)));
-    Member leader = leader();
+        .filter(SimulatedMember::isUp)
+        .forEach(member -> world.count("partition with " + describeState(member)));
+    SimulatedMember leader = leader();
     if (leader != null && random.nextInt(3) == 0) {
       world.network.isolate(leader);
     } else {
-      world.network.part();
+      world.network.partition();
     }
     loop.timer(random.nextLong(6 * Settings.SECOND), world.network::heal);
   }
@@ -222,60 +224,62 @@ final class FaultInjector {
     loop.timer(random.nextLong(2 * Settings.SECOND), world.network::heal);
   }
 
-  private @Nullable Member leader() {
-    for (Member member : world.members()) {
-      Incarnation life = member.life();
-      if (life != null && life.serving && life.raft.status().leaderId() == member.id) {
+  private @Nullable SimulatedMember leader() {
+    for (SimulatedMember member : world.members()) {
+      Incarnation incarnation = member.incarnation();
+      if (incarnation != null
+          && incarnation.serving
+          && incarnation.raft.status().leaderId() == member.id) {
         return member;
       }
     }
     return null;
   }
 
-  private void pause(Member victim) {
-    Incarnation life = victim.life();
-    if (life == null) {
+  private void pause(SimulatedMember victim) {
+    Incarnation incarnation = victim.incarnation();
+    if (incarnation == null) {
       return;
     }
     boolean whole = random.nextBoolean();
     world.fault("pause");
-    world.count((whole ? "pause of " : "one loop paused of ") + state(victim));
-    List<SimLoop> loops = life.loops();
+    world.count((whole ? "pause of " : "one loop paused of ") + describeState(victim));
+    List<SimLoop> loops = incarnation.loops();
     boolean minute = whole && random.nextInt(10) == 0;
     long forNs =
         1 + random.nextLong(minute ? LONG_PAUSE_NS : (10 * Settings.MS) << random.nextInt(10));
     SimLoop one = whole ? null : loops.get(random.nextInt(loops.size()));
     String what = one == null ? "member %d" : "loop " + one + " of member %d";
     world.trace.note(what + " pauses for %d ms", victim.id, forNs / Settings.MS);
-    life.pause(one, forNs);
+    incarnation.pause(one, forNs);
   }
 
   /**
    * Hangs the disk of a member's Raft log or engine. Writes neither complete nor fail, as on a
    * cloud volume that is failing over to another path.
    */
-  private void hang(Member victim) {
-    Incarnation life = victim.life();
-    if (life == null) {
+  private void hang(SimulatedMember victim) {
+    Incarnation incarnation = victim.incarnation();
+    if (incarnation == null) {
       return;
     }
     world.fault("hung disk");
-    world.count("hung disk of " + state(victim));
+    world.count("hung disk of " + describeState(victim));
     long forNs = 1 + random.nextLong(random.nextInt(10) == 0 ? LONG_PAUSE_NS : 8 * Settings.SECOND);
     boolean ofEngine = random.nextInt(3) == 0;
     String what = ofEngine ? "engine disk" : "log disk";
     world.trace.note(what + " of member %d hangs for %d ms", victim.id, forNs / Settings.MS);
     if (ofEngine) {
-      life.hangEngine(forNs);
+      incarnation.hangEngine(forNs);
     } else {
-      life.hangDisk(forNs);
+      incarnation.hangDisk(forNs);
     }
   }
 
   /** Temporarily makes each write to a member's Raft log take up to two election timeouts. */
-  private void slowDown(Member victim) {
-    Incarnation life = victim.life();
-    if (life == null) {
+  private void slowDown(SimulatedMember victim) {
+    Incarnation incarnation = victim.incarnation();
+    if (incarnation == null) {
       return;
     }
     world.fault("slow disk");
@@ -283,18 +287,18 @@ final class FaultInjector {
     long forNs = random.nextLong(8 * Settings.SECOND);
     world.trace.note(
         "each write to the disk of member %d takes %d ms", victim.id, writeNs / Settings.MS);
-    life.slowDisk(writeNs);
+    incarnation.slowDisk(writeNs);
     loop.timer(
         forNs,
         () -> {
-          if (victim.life() == life) {
-            life.usualDisk();
+          if (victim.incarnation() == incarnation) {
+            incarnation.resetDiskLatency();
           }
         });
   }
 
   /** Temporarily fills the disk of a member's Raft log, leaving room for only a few writes. */
-  private void fill(Member victim) {
+  private void fillDisk(SimulatedMember victim) {
     if (victim.diskFull) {
       return;
     }
@@ -303,10 +307,10 @@ final class FaultInjector {
     victim.diskFull = true;
     victim.disk.capacityBytes =
         victim.disk.usedBytes() + random.nextLong(2 * world.settings.segmentBytes());
-    loop.timer(random.nextLong(8 * Settings.SECOND), () -> free(victim));
+    loop.timer(random.nextLong(8 * Settings.SECOND), () -> freeDisk(victim));
   }
 
-  private void free(Member victim) {
+  private void freeDisk(SimulatedMember victim) {
     if (victim.diskFull) {
       world.trace.note("disk of member %d has room again", victim.id);
       victim.diskFull = false;
@@ -321,15 +325,15 @@ final class FaultInjector {
    * with entries that no other member has.
    */
   private void depose() {
-    Member leader = leader();
+    SimulatedMember leader = leader();
     if (leader != null) {
       world.fault("partition");
       keepIsolated(leader, world.reference.last().term(), world.nowNs() + DEPOSE_NS);
     }
   }
 
-  private void keepIsolated(Member leader, long term, long untilNs) {
-    if (over || world.reference.last().term() > term || world.nowNs() > untilNs) {
+  private void keepIsolated(SimulatedMember leader, long term, long untilNs) {
+    if (stopped || world.reference.last().term() > term || world.nowNs() > untilNs) {
       world.network.heal();
       return;
     }
@@ -341,16 +345,16 @@ final class FaultInjector {
   }
 
   /** Sometimes restarts a member right after it has sent a vote, before its next write. */
-  void sends(Incarnation life, Message message) {
+  void onSend(Incarnation incarnation, Message message) {
     boolean votes =
         message instanceof Message.VoteReply reply && reply.granted() && !reply.isPreVote();
     if (votes && world.settings.crashes() && random.nextInt(5) == 0) {
       loop.execute(
           () -> {
-            if (!over && life.member.life() == life) {
+            if (!stopped && incarnation.member.incarnation() == incarnation) {
               world.count("crash after a vote");
-              world.crash(life.member, true);
-              world.start(life.member);
+              world.crash(incarnation.member, true);
+              world.start(incarnation.member);
             }
           });
     }
@@ -360,43 +364,43 @@ final class FaultInjector {
    * Once a member with a small heap is serving, makes it lag once and sends it a delete that it
    * must reject.
    */
-  void serves(Incarnation life) {
-    if (!over && world.settings.hangs() && life.capacity.limitsDeletes()) {
+  void onServing(Incarnation incarnation) {
+    if (!stopped && world.settings.hangs() && incarnation.capacity.limitsDeletes()) {
       loop.timer(
           random.nextLong(5 * Settings.SECOND),
           () -> {
-            if (!over && life.member.life() == life) {
-              new LaggingDelete(life).start();
+            if (!stopped && incarnation.member.incarnation() == incarnation) {
+              new LaggingDelete(incarnation).start();
             }
           });
     }
   }
 
   /** Later offers a member the same Raft snapshot again, like a sender that got no response. */
-  void installed(Incarnation life, Message.InstallSnapshot snapshot) {
-    life.peerLoop.timer(
+  void onSnapshotInstalled(Incarnation incarnation, Message.InstallSnapshot snapshot) {
+    incarnation.peerLoop.timer(
         random.nextLong(2 * Settings.SECOND),
         () -> {
           world.count("old snapshot");
-          var ignored = life.raft.received(life.peerLoop, snapshot);
+          var ignored = incarnation.raft.received(incarnation.peerLoop, snapshot);
         });
   }
 
   /** Sometimes crashes a member during a file operation while it switches to a repaired store. */
-  void switchesStore(Member member) {
-    if (!over && world.settings.crashes() && random.nextBoolean()) {
+  void onStoreSwitch(SimulatedMember member) {
+    if (!stopped && world.settings.crashes() && random.nextBoolean()) {
       member.disk.crashAtCall = member.disk.calls() + 1 + random.nextInt(40);
     }
   }
 
   /** Sometimes kills the leader while another member is loading a Raft snapshot. */
-  void loads() {
-    if (!over && world.settings.crashes() && random.nextInt(3) == 0) {
+  void onSnapshotLoad() {
+    if (!stopped && world.settings.crashes() && random.nextInt(3) == 0) {
       loop.timer(
           random.nextLong(2 * Settings.SECOND),
           () -> {
-            Member leader = leader();
-            if (!over && leader != null) {
+            SimulatedMember leader = leader();
+            if (!stopped && leader != null) {
               world.count("leader lost while a state loads");
               crash(leader);
             }
@@ -405,25 +409,25 @@ final class FaultInjector {
   }
 
   /** Describes a member's state at the time of a fault. */
-  private String state(Member member) {
-    Incarnation life = member.life();
-    if (life == null) {
+  private String describeState(SimulatedMember member) {
+    Incarnation incarnation = member.incarnation();
+    if (incarnation == null) {
       return "one that repairs itself";
     }
-    if (!life.serving) {
+    if (!incarnation.serving) {
       return "one that replays";
     }
-    if (world.network.receives(member)) {
+    if (world.network.isReceivingSnapshot(member)) {
       return "a receiver of a state";
     }
-    if (world.network.sends(member)) {
+    if (world.network.isSendingSnapshot(member)) {
       return "a sender of a state";
     }
-    long leader = life.raft.status().leaderId();
+    long leader = incarnation.raft.status().leaderId();
     if (leader == 0) {
       return "one without a leader";
     }
-    if (life.apply.view().members().isLearner(member.id)) {
+    if (incarnation.apply.view().members().isLearner(member.id)) {
       return "a learner";
     }
     return leader == member.id ? "a leader" : "a follower";

@@ -4,7 +4,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.machine.View;
 import io.mooring.raft.core.Message;
-import io.mooring.sim.cluster.LeaseHistory.Granted;
+import io.mooring.sim.cluster.LeaseHistory.GrantedLease;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +42,7 @@ final class IdleScenarios {
 
   void runOne() {
     world.await("a leader", TIMEOUT_NS, () -> world.leader() != null);
-    Incarnation leader = life(Objects.requireNonNull(world.leader()));
+    Incarnation leader = incarnationOf(Objects.requireNonNull(world.leader()));
     switch (world.random.nextInt(3)) {
       case 0 -> loseAnnouncedEntries(leader);
       case 1 -> syncAnnouncedEntriesLate(leader);
@@ -79,7 +79,7 @@ final class IdleScenarios {
     world.count("announcement durable after its term");
     world.members().stream()
         .filter(member -> member != leader.member)
-        .forEach(member -> life(member).hangDisk(3 * Settings.SECOND));
+        .forEach(member -> incarnationOf(member).hangDisk(3 * Settings.SECOND));
     propose(leader, ENTRIES);
     depose(leader);
   }
@@ -90,7 +90,7 @@ final class IdleScenarios {
    * time.
    */
   private void runOutWithoutHeartbeats() {
-    List<Granted> leases = new ArrayList<>();
+    List<GrantedLease> leases = new ArrayList<>();
     world.leases.grant(TTL_SECONDS, leases::add);
     world.leases.grant(TTL_SECONDS, leases::add);
     world.await("every call ends", TIMEOUT_NS, world.transport::isIdle);
@@ -101,7 +101,7 @@ final class IdleScenarios {
     world.network.drop(Message.Kind.HEARTBEAT_REPLY);
     for (long ns = 0; ns < (TTL_SECONDS + 1) * Settings.SECOND; ns += STEP_NS) {
       world.members().forEach(leases.get(0)::renew);
-      propose(life(world.anyMember()), 1); // the acknowledgements keep the quorum active
+      propose(incarnationOf(world.anyMember()), 1); // the acknowledgements keep the quorum active
     }
     world.network.heal();
   }
@@ -130,17 +130,18 @@ final class IdleScenarios {
         "members follow the new leader",
         TIMEOUT_NS,
         () ->
-            world.members().stream().allMatch(each -> life(each).raft.view().appliedTerm() > term));
+            world.members().stream()
+                .allMatch(each -> incarnationOf(each).raft.view().appliedTerm() > term));
   }
 
   private List<Future<View>> readEverywhere() {
     return world.members().stream()
-        .map(IdleScenarios::life)
-        .map(life -> life.raft.linearizable(life.peerLoop, Long.MAX_VALUE))
+        .map(IdleScenarios::incarnationOf)
+        .map(incarnation -> incarnation.raft.linearizable(incarnation.peerLoop, Long.MAX_VALUE))
         .toList();
   }
 
-  private static Incarnation life(Member member) {
-    return Objects.requireNonNull(member.life());
+  private static Incarnation incarnationOf(SimulatedMember member) {
+    return Objects.requireNonNull(member.incarnation());
   }
 }

@@ -11,16 +11,16 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.auth.SimpleTokens;
 import io.mooring.base.ChunkPool;
-import io.mooring.base.Dangers;
+import io.mooring.base.HealthWarnings;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
-import io.mooring.damage.Damage;
+import io.mooring.damage.Corruption;
 import io.mooring.diagnostics.ServiceStats;
-import io.mooring.diagnostics.SlowRequests;
+import io.mooring.diagnostics.SlowRequestLog;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseExpiry;
@@ -32,7 +32,7 @@ import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import io.mooring.outage.GuardedPrefix;
-import io.mooring.raft.Committed;
+import io.mooring.raft.CommittedBatch;
 import io.mooring.raft.DriverConfig;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.RaftDriver;
@@ -77,7 +77,7 @@ final class Incarnation {
 
   private static final long MAX_SCRUB_INTERVAL_NS = 10 * Settings.SECOND;
 
-  final Member member;
+  final SimulatedMember member;
   final World world;
   final PinRegistry pins = new PinRegistry();
 
@@ -127,7 +127,7 @@ final class Incarnation {
   private boolean verified;
 
   /** The initial members, if this process bootstraps the cluster. */
-  private List<io.mooring.api.etcdserverpb.Member> founders = List.of();
+  private List<io.mooring.api.etcdserverpb.Member> initialMembers = List.of();
 
   /**
    * Any flaw exempts this process's responses and state from the checks. It is kept when the store
@@ -145,7 +145,7 @@ final class Incarnation {
 
   private boolean stopping;
 
-  Incarnation(Member member) {
+  Incarnation(SimulatedMember member) {
     this.member = member;
     this.world = member.world;
     this.clockOriginNs = member.nextClockOriginNs();
@@ -174,7 +174,7 @@ final class Incarnation {
     if (previousRelease) {
       world.count("previous release");
     }
-    usualDisk();
+    resetDiskLatency();
     MvccEngine engine = openStores();
     restored = new RestoredReplica(environment(engine), config());
     apply = restored.apply();
@@ -182,20 +182,20 @@ final class Incarnation {
     // Lets writes, compactions and Raft snapshots interleave with the steps of a verification.
     verifyLoop.slowDown(() -> member.random.nextLong(100 * Settings.MS));
     checkOpenedState(apply.view());
-    world.invariants.opened(this);
+    world.invariants.checkRecoveredState(this);
 
     SimulatedPeers peers = new SimulatedPeers(this);
     replica = restored.join(raftLoop, peers);
     raft = replica.raft();
 
-    tasks = replica.tasks(backgroundLoop, null, () -> world.operator.removed(this));
+    tasks = replica.tasks(backgroundLoop, null, () -> world.operator.onRemovalDetected(this));
     leases = tasks.leases();
     enableGuard();
     createServices(peers);
 
     tasks.start();
-    raft.start(clientLoop, this::committed).onSuccess(this::begin);
-    replica.start(founders);
+    raft.start(clientLoop, this::onCommitted).onSuccess(this::startServing);
+    replica.start(initialMembers);
     syncLater();
     writeLater();
   }
@@ -209,11 +209,11 @@ final class Incarnation {
         new Environment.Memory(ledger, capacity.revisionBytes(), () -> ClusterCapacity.UNLIMITED),
         storage,
         storage,
-        new Dangers(),
+        new HealthWarnings(),
         this::fatal);
   }
 
-  private Loop loopOf(Environment.Role role) {
+  private Loop loopOf(Environment.LoopRole role) {
     return switch (role) {
       case LOG -> logLoop;
       case FILES -> filesLoop;
@@ -250,7 +250,7 @@ final class Incarnation {
     try {
       boolean exists = SegmentLog.exists(member.disk);
       if (exists) {
-        member.engines.settle(SegmentLog.beginning(member.disk, config));
+        member.engines.recoverInterruptedSwitch(SegmentLog.lastRestartPoint(member.disk, config));
       }
       flaw = member.engines.flaw;
       MvccEngine engine = member.engines.open(member.engines.live(), new Listener(), pins);
@@ -261,9 +261,10 @@ final class Incarnation {
               : SegmentLog.create(member.disk, config, filesLoop);
       Recovery.check(log, engine.state());
       if (member.joining == null) {
-        Command founding = member.founding == null ? founding() : member.founding;
-        InitialEntries.first(log, founding);
-        founders = exists ? List.of() : founding.getFoundCluster().getMembersList();
+        Command founding =
+            member.bootstrapCommand == null ? bootstrapCommand() : member.bootstrapCommand;
+        InitialEntries.bootstrap(log, founding);
+        initialMembers = exists ? List.of() : founding.getFoundCluster().getMembersList();
       }
       member.onOpen.accept(log);
       return engine;
@@ -272,11 +273,11 @@ final class Incarnation {
     }
   }
 
-  private Command founding() {
+  private Command bootstrapCommand() {
     FoundCluster.Builder found = FoundCluster.newBuilder();
     for (long id = 1; id <= world.settings.voters(); id++) {
-      var founder = io.mooring.api.etcdserverpb.Member.newBuilder().setID(id);
-      found.addMembers(founder.addPeerURLs(World.peerUrl(id)));
+      var initialMember = io.mooring.api.etcdserverpb.Member.newBuilder().setID(id);
+      found.addMembers(initialMember.addPeerURLs(World.peerUrl(id)));
     }
     return Command.newBuilder().setFoundCluster(found).build();
   }
@@ -286,7 +287,7 @@ final class Incarnation {
    * verifies while the member serves.
    */
   private void verify(MvccEngine engine) {
-    verified = member.verificationDue || world.injector.isOver() || member.random.nextBoolean();
+    verified = member.verificationDue || world.injector.isStopped() || member.random.nextBoolean();
     if (verified) {
       StoreVerifier.verify(engine);
       member.verificationDue = false;
@@ -300,14 +301,14 @@ final class Incarnation {
    * no longer exempt, and must pass all other checks.
    */
   private void checkOpenedState(View view) {
-    if (flaw != Flaw.NONE && verified && world.reference.agrees(view)) {
+    if (flaw != Flaw.NONE && verified && world.reference.matchesStateHash(view)) {
       world.count("damage undone");
       flaw = Flaw.NONE;
       member.engines.flaw = Flaw.NONE;
     }
     checkState(view);
     if (flaw == Flaw.NONE) {
-      world.reference.content(member.id, view);
+      world.reference.checkContent(member.id, view);
     }
   }
 
@@ -316,9 +317,9 @@ final class Incarnation {
       flaw = member.engines.flaw; // a Raft snapshot may have introduced one
     }
     if (flaw == Flaw.NONE) {
-      world.reference.published(member.id, view);
+      world.reference.checkPublishedView(member.id, view);
     } else if (!(view.engine() instanceof RangeTombstoneEngine)) {
-      diverged = !world.reference.agrees(view);
+      diverged = !world.reference.matchesStateHash(view);
     }
   }
 
@@ -362,7 +363,7 @@ final class Incarnation {
             new SimpleTokens(
                 ledger.account(MemoryUse.TOKENS), raft, Long.MAX_VALUE, clientLoop::nowNs),
             // Faults cause thousands of slow requests, and test logs have no size limit.
-            new ServiceStats(new SlowRequests(Long.MAX_VALUE, Long.MAX_VALUE)),
+            new ServiceStats(new SlowRequestLog(Long.MAX_VALUE, Long.MAX_VALUE)),
             /* auditLog= */ null);
     ServiceFactory.Core core = services.core(clientLoop);
     proposer = core.proposer();
@@ -376,15 +377,16 @@ final class Incarnation {
   }
 
   /**
-   * Configures the expiry guard so that the few leases of {@link Registry} are enough to trigger
-   * it.
+   * Configures the expiry guard so that the few leases of {@link SimulatedInstances} are enough to
+   * trigger it.
    */
   private void enableGuard() {
     Settings.Guard guard = world.settings.guard();
     if (guard != Settings.Guard.OFF) {
       boolean ofAll = guard == Settings.Guard.ALL_LEASES;
-      List<GuardedPrefix> prefixes = ofAll ? List.of() : List.of(Registry.SERVICES);
-      tasks.enableGuard(ofAll ? 15 : 0, 2, prefixes, (store, key) -> Registry.kindOf(key));
+      List<GuardedPrefix> prefixes = ofAll ? List.of() : List.of(SimulatedInstances.SERVICES);
+      tasks.enableGuard(
+          ofAll ? 15 : 0, 2, prefixes, (store, key) -> SimulatedInstances.kindOf(key));
     }
   }
 
@@ -407,7 +409,7 @@ final class Incarnation {
         .build();
   }
 
-  private void begin(View view) {
+  private void startServing(View view) {
     world.trace.note("member %d serves, applied %d", member.id, view.appliedIndex());
     serving = true;
     hub = services.startHub(clientLoop);
@@ -415,7 +417,7 @@ final class Incarnation {
     capacity.report();
     replica.scrubber().start(verified, () -> world.count("store verified"));
     scrubLater();
-    world.injector.serves(this);
+    world.injector.onServing(this);
   }
 
   /** Verifies the store every few seconds instead of once a day. */
@@ -423,7 +425,7 @@ final class Incarnation {
     peerLoop.timer(
         member.random.nextLong(MAX_SCRUB_INTERVAL_NS),
         () -> {
-          if (!world.injector.isOver()) {
+          if (!world.injector.isStopped()) {
             replica.scrubber().verifySoon();
             scrubLater();
           }
@@ -467,13 +469,13 @@ final class Incarnation {
 
   // Between Raft and the state machine.
 
-  private void committed(Committed batch) {
+  private void onCommitted(CommittedBatch batch) {
     for (int i = 0; i < batch.entries().size(); i++) {
       long index = batch.entries().get(i).index();
-      world.committed(this, batch.entries().get(i));
+      world.onCommitted(this, batch.entries().get(i));
       var reply = batch.replies().get(i);
       if (reply != null) {
-        reply.promise().future().onSuccess(world.checked(outcome -> answered(index, outcome)));
+        reply.promise().future().onSuccess(world.checked(outcome -> checkOutcome(index, outcome)));
       }
     }
     apply.apply(altersNextPut ? withAlteredPut(batch) : batch);
@@ -488,7 +490,7 @@ final class Incarnation {
     flaw = Flaw.DIVERGED;
   }
 
-  private Committed withAlteredPut(Committed batch) {
+  private CommittedBatch withAlteredPut(CommittedBatch batch) {
     List<Entry> entries = new ArrayList<>();
     for (Entry entry : batch.entries()) {
       Entry altered = altersNextPut ? BitRot.withOtherValue(entry) : null;
@@ -499,17 +501,17 @@ final class Incarnation {
       }
       entries.add(altered == null ? entry : altered);
     }
-    return new Committed(entries, batch.replies());
+    return new CommittedBatch(entries, batch.replies());
   }
 
-  private void answered(long index, Outcome outcome) {
+  private void checkOutcome(long index, Outcome outcome) {
     if (flaw == Flaw.NONE) {
-      world.reference.outcome(member.id, index, outcome);
+      world.reference.checkOutcome(member.id, index, outcome);
     }
   }
 
   /** Checks a view that the state machine has published. */
-  void applied(View view) {
+  void onApplied(View view) {
     world.trace.detail(
         "member %d applied %d, revision %d", member.id, view.appliedIndex(), view.revision());
     checkState(view);
@@ -527,9 +529,9 @@ final class Incarnation {
   // Failures and shutdown.
 
   private void fatal(String where, Throwable cause) {
-    if (engineFails && cause instanceof EngineException && Damage.provenBy(cause) == null) {
+    if (engineFails && cause instanceof EngineException && Corruption.provenBy(cause) == null) {
       engineLoop.resume();
-      engineLoop.execute(this::endAfterEngineFault);
+      engineLoop.execute(this::crashAfterEngineFault);
     } else {
       world.fatal(member, where, cause);
     }
@@ -539,7 +541,7 @@ final class Incarnation {
    * Handles a task's failure if corruption could explain it, and returns whether it did. {@link
    * World} handles disk failures.
    */
-  private boolean failedByDamage(String where, RuntimeException failure) {
+  private boolean handleCorruptionFailure(String where, RuntimeException failure) {
     boolean explained = flaw == Flaw.LOST_DATA && !(failure instanceof LogException);
     if (explained) {
       fatal(where, failure);
@@ -547,7 +549,7 @@ final class Incarnation {
     return explained;
   }
 
-  private void endAfterEngineFault() {
+  private void crashAfterEngineFault() {
     world.fault("engine failed");
     world.crash(member, member.random.nextBoolean());
   }
@@ -577,7 +579,7 @@ final class Incarnation {
     tasks.stop();
     Future<?> stopped =
         replica
-            .handOver(caller)
+            .transferLeadership(caller)
             .onSuccess(successor -> successor.ifPresent(id -> world.count("hand-over at a stop")))
             .transform(
                 ended -> {
@@ -617,7 +619,7 @@ final class Incarnation {
   }
 
   /** Restores the Raft log write latency that the run's settings specify. */
-  void usualDisk() {
+  void resetDiskLatency() {
     long mostNs = world.settings.diskNs();
     logLoop.slowDown(mostNs == 0 ? () -> 0 : () -> member.random.nextLong(mostNs));
   }
@@ -637,7 +639,7 @@ final class Incarnation {
 
   private SimLoop loop(String name) {
     SimLoop loop = world.scheduler.loop(name + "-" + member.id, member.driftPpm, clockOriginNs);
-    loop.onFailure(failure -> failedByDamage(name, failure));
+    loop.onFailure(failure -> handleCorruptionFailure(name, failure));
     loops.add(loop);
     return loop;
   }
@@ -650,7 +652,7 @@ final class Incarnation {
     @Override
     public void wrote(long tookNs) {
       if (apply != null && member.engine != EngineKind.MEMORY) {
-        apply.wrote();
+        apply.onEngineFlushed();
       }
     }
 

@@ -6,8 +6,8 @@ import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
-import io.mooring.sim.Calls;
 import io.mooring.sim.KeySpace;
+import io.mooring.sim.WorkloadRequests;
 
 /**
  * Asks a member with a small heap to delete keys that it has not applied yet. The keys are too
@@ -43,20 +43,20 @@ final class LaggingDelete {
         "engine disk of member %d hangs for %d ms", lagging.member.id, LAG_NS / Settings.MS);
     lagging.hangEngine(LAG_NS);
     world.members().stream()
-        .filter(member -> member != lagging.member && member.up())
+        .filter(member -> member != lagging.member && member.isUp())
         .findFirst()
         .ifPresent(this::putKeys);
   }
 
-  private void putKeys(Member through) {
+  private void putKeys(SimulatedMember through) {
     for (int i = 0; i < KEYS; i++) {
-      PutRequest request = Calls.put(prefix + i + PADDING, "value", false);
+      PutRequest request = WorkloadRequests.put(prefix + i + PADDING, "value", false);
       world.transport.call(
           through,
-          (life, context) -> life.kv.put(context, request),
+          (incarnation, context) -> incarnation.kv.put(context, request),
           PutResponse.parser(),
-          answer -> {
-            acknowledged += answer.ok() ? 1 : 0;
+          response -> {
+            acknowledged += response.ok() ? 1 : 0;
             if (acknowledged == KEYS) {
               deleteKeys();
             }
@@ -73,12 +73,12 @@ final class LaggingDelete {
     world.count("delete at a lagging member");
     world.transport.call(
         lagging.member,
-        (life, context) -> life.kv.deleteRange(context, request),
+        (incarnation, context) -> incarnation.kv.deleteRange(context, request),
         DeleteRangeResponse.parser(),
-        answer -> {
-          boolean restarted = lagging.member.life() != lagging; // perhaps with a larger heap
+        response -> {
+          boolean restarted = lagging.member.incarnation() != lagging; // perhaps with a larger heap
           that(
-              !answer.ok() || restarted,
+              !response.ok() || restarted,
               () -> "M16 " + lagging.member + " admitted a delete that exceeds its heap");
         });
   }

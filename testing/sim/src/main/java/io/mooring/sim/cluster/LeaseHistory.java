@@ -32,7 +32,7 @@ final class LeaseHistory {
   private static final long CHECK_INTERVAL_NS = 200 * Settings.MS;
 
   private final World world;
-  private final List<Granted> all = new ArrayList<>();
+  private final List<GrantedLease> all = new ArrayList<>();
   private long nextId = 1_000;
 
   /** A grant or renewal that received a response. */
@@ -44,24 +44,24 @@ final class LeaseHistory {
 
   /** Starts periodically checking the lease checkpoints that leaders replicate. */
   void start() {
-    all.forEach(Granted::checkReplicatedTtl);
+    all.forEach(GrantedLease::checkReplicatedTtl);
     world.transport.loop.timer(CHECK_INTERVAL_NS, this::start);
   }
 
   /** Requests a lease from a random member. Calls {@code granted} only on a successful response. */
-  void grant(long ttlSeconds, Consumer<Granted> granted) {
+  void grant(long ttlSeconds, Consumer<GrantedLease> granted) {
     LeaseGrantRequest request =
         LeaseGrantRequest.newBuilder().setID(nextId++).setTTL(ttlSeconds).build();
     long askedNs = world.nowNs();
     world.transport.call(
         world.anyMember(),
-        (life, context) -> life.lease.grant(context, request),
+        (incarnation, context) -> incarnation.lease.grant(context, request),
         LeaseGrantResponse.parser(),
-        answer -> {
-          if (answer.ok()) {
-            Granted lease = new Granted(request.getID());
+        response -> {
+          if (response.ok()) {
+            GrantedLease lease = new GrantedLease(request.getID());
             all.add(lease);
-            lease.answered(askedNs, answer.get().getTTL());
+            lease.recordRenewal(askedNs, response.get().getTTL());
             granted.accept(lease);
           }
         });
@@ -78,9 +78,9 @@ final class LeaseHistory {
    *
    * @return the number of expired leases
    */
-  long judge() {
+  long checkEndedLeases() {
     long expired = 0;
-    for (Granted lease : all) {
+    for (GrantedLease lease : all) {
       Long goneNs = lease.goneNs();
       if (goneNs != null) {
         expired += lease.revoked ? 0 : 1;
@@ -112,7 +112,7 @@ final class LeaseHistory {
   }
 
   /** A lease whose grant has been acknowledged. */
-  final class Granted {
+  final class GrantedLease {
 
     final long id;
     private final List<Renewal> renewals = new ArrayList<>();
@@ -120,7 +120,7 @@ final class LeaseHistory {
     private int attached;
     private boolean revoked;
 
-    private Granted(long id) {
+    private GrantedLease(long id) {
       this.id = id;
     }
 
@@ -143,26 +143,27 @@ final class LeaseHistory {
               .build();
       world.transport.call(
           world.anyMember(),
-          (life, context) -> life.kv.put(context, request),
+          (incarnation, context) -> incarnation.kv.put(context, request),
           PutResponse.parser(),
-          answer -> {});
+          response -> {});
     }
 
-    void renew(Member asked) {
+    void renew(SimulatedMember asked) {
       long askedNs = world.nowNs();
       world.transport.call(
           asked,
-          (life, context) -> {
+          (incarnation, context) -> {
             OneReply reply = new OneReply();
-            life.lease
+            incarnation
+                .lease
                 .keepAlive(context, reply)
                 .onRequest(LeaseKeepAliveRequest.newBuilder().setID(id).build());
             return reply.promise.future();
           },
           LeaseKeepAliveResponse.parser(),
-          answer -> {
-            if (answer.ok() && answer.get().getTTL() > 0) {
-              answered(askedNs, answer.get().getTTL());
+          response -> {
+            if (response.ok() && response.get().getTTL() > 0) {
+              recordRenewal(askedNs, response.get().getTTL());
             }
           });
     }
@@ -173,19 +174,19 @@ final class LeaseHistory {
       LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
       world.transport.call(
           world.anyMember(),
-          (life, context) -> life.lease.revoke(context, request),
+          (incarnation, context) -> incarnation.lease.revoke(context, request),
           LeaseRevokeResponse.parser(),
-          answer -> done.run());
+          response -> done.run());
     }
 
     /** Retries revoking the lease until it is gone. */
-    void release() {
+    void revokeUntilGone() {
       if (goneNs() == null) {
-        revoke(() -> world.transport.loop.timer(100 * Settings.MS, this::release));
+        revoke(() -> world.transport.loop.timer(100 * Settings.MS, this::revokeUntilGone));
       }
     }
 
-    private void answered(long askedNs, long ttlSeconds) {
+    private void recordRenewal(long askedNs, long ttlSeconds) {
       Renewal renewal = new Renewal(askedNs, ttlSeconds);
       renewals.add(renewal);
       guaranteedNs = Math.max(guaranteedNs, guaranteedNs(renewal));

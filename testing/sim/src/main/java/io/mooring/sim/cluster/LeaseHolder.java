@@ -6,7 +6,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.raft.core.EntryId;
 import io.mooring.sim.KeySpace;
-import io.mooring.sim.cluster.LeaseHistory.Granted;
+import io.mooring.sim.cluster.LeaseHistory.GrantedLease;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -48,7 +48,7 @@ final class LeaseHolder {
     stopped = true;
   }
 
-  private void use(Granted lease) {
+  private void use(GrantedLease lease) {
     for (int key = random.nextInt(3); key >= 0; key--) {
       lease.attach(PREFIX + lease.id + "/" + key);
     }
@@ -56,11 +56,11 @@ final class LeaseHolder {
     if (random.nextInt(4) == 0) {
       world.transport.loop.timer(300 * Settings.MS, () -> deleteAllKeys(() -> revoke(lease)));
     } else {
-      hold(lease, random.nextInt(8));
+      scheduleRenewals(lease, random.nextInt(8));
     }
   }
 
-  private void revoke(Granted lease) {
+  private void revoke(GrantedLease lease) {
     lease.revoke(() -> lease.renew(world.anyMember()));
   }
 
@@ -79,14 +79,14 @@ final class LeaseHolder {
     AtomicBoolean limited = new AtomicBoolean();
     world.transport.call(
         world.anyMember(),
-        (life, context) -> {
-          limited.set(life.capacity.limitsDeletes());
-          return life.kv.deleteRange(context, request);
+        (incarnation, context) -> {
+          limited.set(incarnation.capacity.limitsDeletes());
+          return incarnation.kv.deleteRange(context, request);
         },
         DeleteRangeResponse.parser(),
-        answer -> {
-          if (answer.ok() && limited.get()) {
-            checkFitted(answer.get(), committed);
+        response -> {
+          if (response.ok() && limited.get()) {
+            checkDeleteFitInHeap(response.get(), committed);
           }
         });
     world.transport.loop.timer(world.settings.delayNs(), sent);
@@ -96,7 +96,7 @@ final class LeaseHolder {
    * Checks that an admitted delete fit in a small heap. However far a member lags, it must count
    * the keys that were committed before the request.
    */
-  private void checkFitted(DeleteRangeResponse deleted, long committed) {
+  private void checkDeleteFitInHeap(DeleteRangeResponse deleted, long committed) {
     long keys =
         deleted.getPrevKvsList().stream().filter(old -> old.getModRevision() <= committed).count();
     ReferenceStore.that(
@@ -104,7 +104,7 @@ final class LeaseHolder {
         "M16 a small heap admitted the delete of " + keys + " keys");
   }
 
-  private void hold(Granted lease, int times) {
+  private void scheduleRenewals(GrantedLease lease, int times) {
     // Some renewals arrive just as the lease expires.
     long ttlNs = TTL_SECONDS * Settings.SECOND;
     boolean late = random.nextInt(4) == 0;
@@ -119,7 +119,7 @@ final class LeaseHolder {
             if (random.nextInt(3) == 0) {
               expireInOldTerm(lease);
             }
-            hold(lease, times - 1);
+            scheduleRenewals(lease, times - 1);
           } else if (random.nextInt(3) == 0) {
             revoke(lease);
           }
@@ -127,14 +127,15 @@ final class LeaseHolder {
   }
 
   /** Proposes what looks like a delayed expiry from a former leader, which must be ignored (L5). */
-  private void expireInOldTerm(Granted lease) {
+  private void expireInOldTerm(GrantedLease lease) {
     EntryId last = world.reference.last();
     ExpireLeases.Builder expiry =
         ExpireLeases.newBuilder().setTerm(last.term() - 1).setAsOf(last.index()).addIds(lease.id);
     Command command = Command.newBuilder().setExpireLeases(expiry).build();
-    world.transport.ask(
+    world.transport.send(
         world.anyMember(),
-        (life, context) -> life.raft.propose(context.loop(), command, context.deadlineNs()),
-        answer -> {});
+        (incarnation, context) ->
+            incarnation.raft.propose(context.loop(), command, context.deadlineNs()),
+        response -> {});
   }
 }

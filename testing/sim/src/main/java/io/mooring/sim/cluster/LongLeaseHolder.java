@@ -1,7 +1,7 @@
 package io.mooring.sim.cluster;
 
 import io.mooring.machine.lease.Lease;
-import io.mooring.sim.cluster.LeaseHistory.Granted;
+import io.mooring.sim.cluster.LeaseHistory.GrantedLease;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -20,7 +20,7 @@ final class LongLeaseHolder {
 
   private final World world;
   private final SplittableRandom random;
-  private final List<Granted> leases = new ArrayList<>();
+  private final List<GrantedLease> leases = new ArrayList<>();
   private boolean stopped;
 
   LongLeaseHolder(World world) {
@@ -45,35 +45,35 @@ final class LongLeaseHolder {
   /** Revokes the leases, because waiting for them to expire would take too long. */
   void stop() {
     stopped = true;
-    leases.forEach(Granted::release);
+    leases.forEach(GrantedLease::revokeUntilGone);
   }
 
-  private void keep(Granted lease) {
+  private void keep(GrantedLease lease) {
     leases.add(lease);
     if (stopped) {
-      lease.release();
+      lease.revokeUntilGone();
     }
   }
 
   private void renewSome() {
-    Member leader = world.leader();
-    List<Granted> due = leases.stream().filter(this::hasCheckpoint).toList();
+    SimulatedMember leader = world.leader();
+    List<GrantedLease> due = leases.stream().filter(this::hasCheckpoint).toList();
     if (leader == null || due.isEmpty()) {
       return;
     }
     long burstNs = 4 * world.settings.delayNs() + world.settings.diskNs();
-    for (Granted lease : due) {
+    for (GrantedLease lease : due) {
       if (random.nextInt(4) > 0) {
-        Member asked = random.nextInt(4) == 0 ? world.anyMember() : leader;
+        SimulatedMember asked = random.nextInt(4) == 0 ? world.anyMember() : leader;
         world.transport.loop.timer(random.nextLong(burstNs), () -> lease.renew(asked));
       }
     }
     if (world.settings.hasFaults()) {
-      world.transport.loop.timer(burstNs * 3 / 4, () -> world.operator.handOver(leader));
+      world.transport.loop.timer(burstNs * 3 / 4, () -> world.operator.transferLeadership(leader));
     }
   }
 
-  private boolean hasCheckpoint(Granted lease) {
+  private boolean hasCheckpoint(GrantedLease lease) {
     Lease stored = world.reference.lease(lease.id);
     return stored != null && stored.remainingSeconds() > 0;
   }

@@ -9,7 +9,7 @@ import io.mooring.machine.Membership;
 import io.mooring.machine.View;
 import io.mooring.raft.core.Configuration;
 import io.mooring.read.ReplyBuffer;
-import io.mooring.sim.cluster.Transport.Answer;
+import io.mooring.sim.cluster.ClientTransport.CallResult;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class Operator {
 
   private static final long PAUSE_NS = 2 * Settings.SECOND;
-  private static final int MOST_MEMBERS = 7;
+  private static final int MAX_MEMBERS = 7;
 
   private final World world;
   private final SplittableRandom random;
@@ -44,7 +44,7 @@ final class Operator {
     world.transport.loop.timer(
         random.nextLong(PAUSE_NS),
         () -> {
-          settle();
+          reconcileMembers();
           if (!stopped) {
             act(world.anyMember());
           }
@@ -58,42 +58,43 @@ final class Operator {
   }
 
   /** Handles a process's report that its member was removed from the cluster. */
-  void removed(Incarnation life) {
+  void onRemovalDetected(Incarnation incarnation) {
     if (world.settings.switches().exitOnRemoval()) {
       ReferenceStore.that(
-          world.reference.members().wasRemoved(life.member.id),
-          life.member + " exits, and was not removed");
+          world.reference.members().wasRemoved(incarnation.member.id),
+          incarnation.member + " exits, and was not removed");
       world.count("exit after a removal");
-      restart(life.member); // as a supervisor would, until the member is deleted
+      restart(incarnation.member); // as a supervisor would, until the member is deleted
     }
   }
 
   /** Gracefully restarts a serving member. A fault may kill its process along the way. */
-  private void restart(Member member) {
-    Incarnation life = member.life();
-    if (life == null || !life.serving) {
+  private void restart(SimulatedMember member) {
+    Incarnation incarnation = member.incarnation();
+    if (incarnation == null || !incarnation.serving) {
       return;
     }
     world.trace.note("member %d stops", member.id);
-    life.stop(life.peerLoop)
-        .onSuccess(closed -> world.transport.loop.execute(() -> startAgain(life)));
+    incarnation
+        .stop(incarnation.peerLoop)
+        .onSuccess(closed -> world.transport.loop.execute(() -> startAgain(incarnation)));
   }
 
   private void startAgain(Incarnation stoppedLife) {
-    Member member = stoppedLife.member;
-    if (member.life() == stoppedLife) {
-      member.stopped();
+    SimulatedMember member = stoppedLife.member;
+    if (member.incarnation() == stoppedLife) {
+      member.cleanUpAfterStop();
       world.start(member);
     }
   }
 
-  private void act(Member asked) {
+  private void act(SimulatedMember asked) {
     if (world.settings.switches().cleanRestarts() && random.nextInt(3) == 0) {
       restart(asked);
       return;
     }
     switch (random.nextInt(4)) {
-      case 0 -> handOver(asked);
+      case 0 -> transferLeadership(asked);
       case 1 -> {
         if (world.settings.compactions()) {
           compact(asked);
@@ -101,13 +102,13 @@ final class Operator {
       }
       default -> {
         if (world.settings.membership()) {
-          change(asked);
+          changeMembership(asked);
         }
       }
     }
   }
 
-  private void compact(Member asked) {
+  private void compact(SimulatedMember asked) {
     // A delete at exactly the compact revision must be kept, although older ones are removed (M5).
     long revision =
         random.nextBoolean()
@@ -118,36 +119,38 @@ final class Operator {
             .setRevision(revision)
             .setPhysical(random.nextInt(3) == 0)
             .build();
-    world.transport.ask(
+    world.transport.send(
         asked,
-        (life, context) -> life.kv.compact(context, request),
-        answer -> counted("compaction", answer));
+        (incarnation, context) -> incarnation.kv.compact(context, request),
+        response -> countIfOk("compaction", response));
   }
 
   /** Asks a member to transfer leadership to a random other member, if it is the leader. */
-  void handOver(Member asked) {
-    List<Member> others = world.members().stream().filter(other -> other != asked).toList();
+  void transferLeadership(SimulatedMember asked) {
+    List<SimulatedMember> others =
+        world.members().stream().filter(other -> other != asked).toList();
     if (others.isEmpty()) {
       return;
     }
     long to = others.get(random.nextInt(others.size())).id;
-    world.transport.ask(
+    world.transport.send(
         asked,
-        (life, context) ->
-            life.raft.status().leaderId() == asked.id
-                ? life.raft
+        (incarnation, context) ->
+            incarnation.raft.status().leaderId() == asked.id
+                ? incarnation
+                    .raft
                     .transfer(context.loop(), to, context.deadlineNs())
                     .map(done -> Boolean.TRUE)
                 : Future.succeededFuture(Boolean.FALSE),
-        answer -> {
-          if (answer.ok() && answer.get()) {
+        response -> {
+          if (response.ok() && response.get()) {
             world.count("leadership moved");
           }
         });
   }
 
-  private void change(Member asked) {
-    View view = newest();
+  private void changeMembership(SimulatedMember asked) {
+    View view = newestView();
     if (view == null || view.members().voters().isEmpty()) {
       return;
     }
@@ -156,7 +159,7 @@ final class Operator {
     if (!learners.isEmpty() && random.nextInt(3) > 0) {
       PromoteMember promote = PromoteMember.newBuilder().setId(learners.get(0)).build();
       propose(asked, "promotion", Command.newBuilder().setPromoteMember(promote));
-    } else if (random.nextBoolean() && world.members().size() < MOST_MEMBERS) {
+    } else if (random.nextBoolean() && world.members().size() < MAX_MEMBERS) {
       long id = nextId++;
       AddMember add =
           AddMember.newBuilder()
@@ -173,23 +176,23 @@ final class Operator {
     }
   }
 
-  private void propose(Member asked, String what, Command.Builder command) {
-    world.transport.<ReplyBuffer>ask(
+  private void propose(SimulatedMember asked, String what, Command.Builder command) {
+    world.transport.<ReplyBuffer>send(
         asked,
-        (life, context) -> life.proposer.propose(context, command),
-        answer -> counted(what, answer));
+        (incarnation, context) -> incarnation.proposer.propose(context, command),
+        response -> countIfOk(what, response));
   }
 
-  private void counted(String what, Answer<ReplyBuffer> answer) {
-    if (answer.ok()) {
-      answer.get().close();
+  private void countIfOk(String what, CallResult<ReplyBuffer> response) {
+    if (response.ok()) {
+      response.get().close();
       world.count(what);
     }
   }
 
   /** Starts the members that were added and deletes those that were removed. */
-  void settle() {
-    View view = newest();
+  void reconcileMembers() {
+    View view = newestView();
     if (view == null) {
       return;
     }
@@ -199,11 +202,11 @@ final class Operator {
         world.start(world.add(id, new Configuration(now.voters(), List.of(), now.learners())));
       }
     }
-    for (Member member : world.members()) {
+    for (SimulatedMember member : world.members()) {
       if (view.members().wasRemoved(member.id)) {
         removedAt.putIfAbsent(member.id, view.appliedIndex());
-        if (nobodyGoesBackBefore(removedAt.get(member.id), member)) {
-          world.bury(member);
+        if (isDurableOnOthers(removedAt.get(member.id), member)) {
+          world.delete(member);
         }
       }
     }
@@ -214,32 +217,33 @@ final class Operator {
    * a member applies it, so a member that restarts without it may still need the removed member's
    * vote.
    */
-  private boolean nobodyGoesBackBefore(long index, Member removed) {
+  private boolean isDurableOnOthers(long index, SimulatedMember removed) {
     return world.members().stream()
         .filter(member -> member != removed && !removedAt.containsKey(member.id))
         .allMatch(
             member -> {
-              Incarnation life = member.life();
-              return life != null && life.apply.view().engine().durableIndex() >= index;
+              Incarnation incarnation = member.incarnation();
+              return incarnation != null
+                  && incarnation.apply.view().engine().durableIndex() >= index;
             });
   }
 
   /**
    * Returns whether all added members have been started and all removed members have been deleted.
    */
-  boolean settled() {
-    View view = newest();
+  boolean isReconciled() {
+    View view = newestView();
     return view != null
         && view.members().list().size() == world.members().size()
         && world.members().stream().noneMatch(member -> view.members().wasRemoved(member.id));
   }
 
-  private @Nullable View newest() {
+  private @Nullable View newestView() {
     View newest = null;
-    for (Member member : world.members()) {
-      Incarnation life = member.life();
-      if (life != null && life.serving) {
-        View view = life.apply.view();
+    for (SimulatedMember member : world.members()) {
+      Incarnation incarnation = member.incarnation();
+      if (incarnation != null && incarnation.serving) {
+        View view = incarnation.apply.view();
         newest = newest == null || view.appliedIndex() > newest.appliedIndex() ? view : newest;
       }
     }

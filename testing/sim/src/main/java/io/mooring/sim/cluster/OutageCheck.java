@@ -1,13 +1,13 @@
 package io.mooring.sim.cluster;
 
 import static io.mooring.sim.cluster.ReferenceStore.that;
-import static io.mooring.sim.cluster.Registry.INSTANCES;
-import static io.mooring.sim.cluster.Registry.RENEWAL_NS;
-import static io.mooring.sim.cluster.Registry.SERVICE;
-import static io.mooring.sim.cluster.Registry.TTL_NS;
-import static io.mooring.sim.cluster.Registry.TTL_SECONDS;
+import static io.mooring.sim.cluster.SimulatedInstances.INSTANCES;
+import static io.mooring.sim.cluster.SimulatedInstances.RENEWAL_NS;
+import static io.mooring.sim.cluster.SimulatedInstances.SERVICE;
+import static io.mooring.sim.cluster.SimulatedInstances.TTL_NS;
+import static io.mooring.sim.cluster.SimulatedInstances.TTL_SECONDS;
 
-import io.mooring.sim.cluster.LeaseHistory.Granted;
+import io.mooring.sim.cluster.LeaseHistory.GrantedLease;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,7 +23,7 @@ import java.util.List;
 final class OutageCheck {
 
   /** The expiry guard's longest deferral, as documented in docs/reference/outages.md. */
-  private static final long HOLD_NS = 5 * TTL_NS;
+  private static final long MAX_DEFERRAL_NS = 5 * TTL_NS;
 
   /** The longest grace period, plus 10% for a slow clock. */
   private static final long GRACE_NS = 330 * Settings.SECOND;
@@ -36,7 +36,7 @@ final class OutageCheck {
   private long term;
 
   private static final class Instance {
-    final Granted lease;
+    final GrantedLease lease;
 
     /** Whether all of its keys are relayed. */
     boolean relayed;
@@ -53,7 +53,7 @@ final class OutageCheck {
      */
     boolean inherited;
 
-    Instance(Granted lease, boolean relayed, long startedNs) {
+    Instance(GrantedLease lease, boolean relayed, long startedNs) {
       this.lease = lease;
       this.relayed = relayed;
       this.startedNs = startedNs;
@@ -74,20 +74,20 @@ final class OutageCheck {
     }
     renewRegularly();
     term = world.reference.last().term();
-    watch(TTL_NS + 2 * Settings.SECOND);
+    runAndCheck(TTL_NS + 2 * Settings.SECOND);
     if (instances.stream().anyMatch(each -> each.lease.goneNs() == null)) {
       world.count("leases held");
-      interrupt();
+      disturbDeferral();
     }
     while (instances.stream().anyMatch(each -> each.lease.goneNs() == null)) {
-      watch(Settings.SECOND);
+      runAndCheck(Settings.SECOND);
     }
   }
 
-  private void register(Granted lease) {
+  private void register(GrantedLease lease) {
     boolean relayed = instances.size() % 2 == 0 || instances.size() == INSTANCES - 1;
     instances.add(new Instance(lease, relayed, world.nowNs()));
-    lease.attach((relayed ? Registry.RELAYED : SERVICE) + lease.id);
+    lease.attach((relayed ? SimulatedInstances.RELAYED : SERVICE) + lease.id);
   }
 
   private void renewRegularly() {
@@ -108,11 +108,11 @@ final class OutageCheck {
     }
   }
 
-  private void interrupt() {
-    Member leader = world.leader();
+  private void disturbDeferral() {
+    SimulatedMember leader = world.leader();
     int choice = world.random.nextInt(3);
     if (choice == 0 && leader != null) {
-      world.operator.handOver(leader);
+      world.operator.transferLeadership(leader);
     } else if (choice == 1) {
       instances.subList(1, 3).forEach(this::renewOnce);
     }
@@ -129,7 +129,7 @@ final class OutageCheck {
   }
 
   /** Advances time while checking the leases that still exist. */
-  private void watch(long forNs) {
+  private void runAndCheck(long forNs) {
     for (long untilNs = world.nowNs() + forNs; world.nowNs() < untilNs; ) {
       world.run(50 * Settings.MS);
       if (world.reference.last().term() != term) {
@@ -148,7 +148,7 @@ final class OutageCheck {
     long lateNs = world.nowNs() - instance.startedNs - TTL_NS;
     boolean hasGrace = instance.relayed && instance.inherited;
     boolean mayBeHeld = hasGrace || instance.exempt.isEmpty();
-    long holdNs = hasGrace ? GRACE_NS : HOLD_NS;
+    long holdNs = hasGrace ? GRACE_NS : MAX_DEFERRAL_NS;
     that(
         instance.lease.goneNs() != null || lateNs <= (mayBeHeld ? holdNs : 0) + SLACK_NS,
         () ->

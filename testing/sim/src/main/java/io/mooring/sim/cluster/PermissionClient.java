@@ -124,11 +124,12 @@ final class PermissionClient {
 
   /** Sends a change to a random member, and runs {@code next} if it is acknowledged. */
   private void change(AuthCommand.Builder change, Runnable next) {
-    world.transport.ask(
+    world.transport.send(
         world.anyMember(),
-        (life, context) -> life.proposer.submit(context, Command.newBuilder().setAuth(change)),
-        answer -> {
-          if (answer.ok() && !stopped) {
+        (incarnation, context) ->
+            incarnation.proposer.submit(context, Command.newBuilder().setAuth(change)),
+        response -> {
+          if (response.ok() && !stopped) {
             next.run();
           }
         });
@@ -139,14 +140,14 @@ final class PermissionClient {
    * its decision and runs {@code next}.
    */
   private void expect(ByteString key, boolean allowed, Runnable next) {
-    Member asked = world.anyMember();
-    world.transport.ask(
+    SimulatedMember asked = world.anyMember();
+    world.transport.send(
         asked,
-        (life, context) -> mayRead(life, context, key),
-        answer -> {
-          if (answer.ok()) {
+        (incarnation, context) -> mayRead(incarnation, context, key),
+        response -> {
+          if (response.ok()) {
             that(
-                answer.get() == allowed,
+                response.get() == allowed,
                 () -> "M14 " + asked + " uses an old permission for " + key.toStringUtf8());
             world.count("permission checked");
             next.run();
@@ -154,9 +155,11 @@ final class PermissionClient {
         });
   }
 
-  private static Future<Boolean> mayRead(Incarnation life, CallContext call, ByteString key) {
+  private static Future<Boolean> mayRead(
+      Incarnation incarnation, CallContext call, ByteString key) {
     CallContext guest = new CallContext(call.loop(), call.deadlineNs(), credentials(GUEST), false);
-    return life.kv
+    return incarnation
+        .kv
         .range(guest, RangeRequest.newBuilder().setKey(key).build())
         .map(
             reply -> {

@@ -20,8 +20,8 @@ final class PreviousRelease {
    * Returns a message that a process sends or receives, without the fields that the process doesn't
    * know.
    */
-  static Message filter(Incarnation life, Message message) {
-    if (!life.previousRelease) {
+  static Message filter(Incarnation incarnation, Message message) {
+    if (!incarnation.previousRelease) {
       return message;
     }
     long from = message.from();

@@ -20,7 +20,7 @@ final class PreviousValues {
   /** The previous version of a key, as an event reported it. */
   private record Shown(long revision, String key, Change before) {}
 
-  void heard(Event event) {
+  void record(Event event) {
     if (event.hasPrevKv()) {
       KeyValue kv = event.getPrevKv();
       Change before =
@@ -34,7 +34,7 @@ final class PreviousValues {
     }
   }
 
-  void judge(CommittedLog log, Report report) {
+  void check(CommittedLog log, Report report) {
     Map<String, Change> latest = new HashMap<>();
     Set<Shown> right = new HashSet<>();
     for (Change change : log.changes()) {
@@ -46,6 +46,6 @@ final class PreviousValues {
     for (Shown each : shown) {
       report.check(right.contains(each), "P15 not the previous value: %s", each);
     }
-    report.judged("previous values", shown.size());
+    report.checked("previous values", shown.size());
   }
 }

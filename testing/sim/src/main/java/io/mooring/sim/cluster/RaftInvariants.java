@@ -46,7 +46,7 @@ final class RaftInvariants {
   private final Map<Round, Long> roundNs = new HashMap<>();
 
   /** When the latest round that a member has responded to began, by term and member. */
-  private final Map<EntryId, Long> answeredNs = new HashMap<>();
+  private final Map<EntryId, Long> respondedNs = new HashMap<>();
 
   /** When each ReadIndex request arrived at the leader. */
   private final Map<Round, Long> readNs = new HashMap<>();
@@ -59,10 +59,10 @@ final class RaftInvariants {
 
   private final Set<Long> termsOfPreviousRelease = new HashSet<>();
 
-  private final Map<Member, RaftStatus> before = new HashMap<>();
+  private final Map<SimulatedMember, RaftStatus> previousStatus = new HashMap<>();
 
   /** The applied index that each member's Raft core knew before the current step. */
-  private final Map<Member, Long> coreApplied = new HashMap<>();
+  private final Map<SimulatedMember, Long> coreApplied = new HashMap<>();
 
   /** The highest commit index of any member. */
   private long commitIndex;
@@ -78,14 +78,14 @@ final class RaftInvariants {
 
   // Messages.
 
-  void sends(Incarnation life, Message message) {
-    Member member = life.member;
+  void onSend(Incarnation incarnation, Message message) {
+    SimulatedMember member = incarnation.member;
     that(message.from() == member.id, "sent in the name of another");
     if (message.isPreVote()) {
       return;
     }
-    HardState durable = life.log.hardState();
-    if (promises(message)) {
+    HardState durable = incarnation.log.hardState();
+    if (requiresDurableState(message)) {
       that(
           durable.term() >= message.term(),
           () -> "R2 " + member + " sent " + message + " and has stored " + durable);
@@ -96,30 +96,30 @@ final class RaftInvariants {
       lastOfCandidate.put(new EntryId(request.term(), member.id), request.last());
     } else if (message instanceof Message.VoteReply reply && reply.granted()) {
       votes(member, reply.term(), reply.to(), durable);
-      chooses(life, reply);
+      checkCandidateLog(incarnation, reply);
     } else if (message instanceof Message.Appended ack) {
-      acknowledges(life, ack);
+      checkAcknowledgement(incarnation, ack);
     } else if (message instanceof Message.AppendEntries append) {
-      leads(member, append.term());
+      checkLeader(member, append.term());
       for (Entry entry : append.entries()) {
-        if (stands(entry)) {
-          RenewalInvariants.checkExpiry(life, entry);
+        if (checkLogMatching(entry)) {
+          RenewalInvariants.checkExpiry(incarnation, entry);
         }
       }
-      announcements.sends(life, append);
+      announcements.onSend(incarnation, append);
     } else if (message instanceof Message.Heartbeat heartbeat) {
-      leads(member, message.term());
+      checkLeader(member, message.term());
       roundNs.putIfAbsent(new Round(member.id, heartbeat.term(), heartbeat.round()), world.nowNs());
     } else if (message instanceof Message.ReadIndex read) {
       Round request = new Round(member.id, read.term(), read.context());
       visibleAtRequest.put(
           request,
           Math.max(world.reference.last().index(), announcements.announcedIndex(read.term())));
-      if (life.previousRelease) {
+      if (incarnation.previousRelease) {
         needsCommittedIndex.add(request);
       }
     } else if (message instanceof Message.ReadIndexReply reply) {
-      confirmsRead(life, reply);
+      checkReadIndexReply(incarnation, reply);
     } else if (message instanceof Message.Propose propose) {
       that(
           !termsOfPreviousRelease.contains(propose.term())
@@ -129,12 +129,12 @@ final class RaftInvariants {
   }
 
   /** Observes a message that has just been added to a member's inbox. */
-  void arrived(Incarnation life, Message message) {
-    announcements.arrived(life, message);
+  void onArrival(Incarnation incarnation, Message message) {
+    announcements.onArrival(incarnation, message);
     if (message instanceof Message.HeartbeatReply reply) {
       Long beganNs = roundNs.get(new Round(reply.to(), reply.term(), reply.round()));
       if (beganNs != null) {
-        answeredNs.merge(new EntryId(reply.term(), reply.from()), beganNs, Math::max);
+        respondedNs.merge(new EntryId(reply.term(), reply.from()), beganNs, Math::max);
       }
     } else if (message instanceof Message.ReadIndex read) {
       readNs.putIfAbsent(new Round(read.from(), read.term(), read.context()), world.nowNs());
@@ -147,7 +147,7 @@ final class RaftInvariants {
    * confirmed the leader. The leader itself and the requester count toward it, as do members that
    * responded to a heartbeat sent after the request arrived.
    */
-  private void confirmsRead(Incarnation life, Message.ReadIndexReply reply) {
+  private void checkReadIndexReply(Incarnation incarnation, Message.ReadIndexReply reply) {
     Round request = new Round(reply.to(), reply.term(), reply.context());
     Long arrivedNs = readNs.get(request);
     that(arrivedNs != null, () -> "R13 " + reply + " has no request");
@@ -155,19 +155,19 @@ final class RaftInvariants {
         reply.index() >= visibleAtRequest.getOrDefault(request, 0L),
         () -> "R13 " + reply + " is stale");
     if (needsCommittedIndex.contains(request)) {
-      life.raftLoop.execute( // the status is published at the end of this turn
+      incarnation.raftLoop.execute( // the status is published at the end of this turn
           () ->
               that(
-                  reply.index() <= life.raft.status().commitIndex(),
+                  reply.index() <= incarnation.raft.status().commitIndex(),
                   () -> "R34 " + reply + " gives the previous release an uncommitted index"));
     }
-    quorum(
-        life,
+    checkQuorum(
+        incarnation,
         "R13 %s confirms a read",
         voter ->
-            voter == life.member.id
+            voter == incarnation.member.id
                 || voter == reply.to()
-                || (arrivedNs != null && hasAnswered(voter, reply.term(), arrivedNs)));
+                || (arrivedNs != null && hasResponded(voter, reply.term(), arrivedNs)));
   }
 
   /**
@@ -181,21 +181,21 @@ final class RaftInvariants {
     return leaderOfTerm.getOrDefault(term, id) == id
         && hasMajority(
             world.reference.voters(fromIndex, leader.apply.view().appliedIndex()),
-            voter -> voter == id || voter == requester || hasAnswered(voter, term, sinceNs));
+            voter -> voter == id || voter == requester || hasResponded(voter, term, sinceNs));
   }
 
-  private boolean hasAnswered(long voter, long term, long sinceNs) {
-    return answeredNs.getOrDefault(new EntryId(term, voter), -1L) >= sinceNs;
+  private boolean hasResponded(long voter, long term, long sinceNs) {
+    return respondedNs.getOrDefault(new EntryId(term, voter), -1L) >= sinceNs;
   }
 
   /** Returns whether a message relies on a durable term, vote or entry. */
-  private static boolean promises(Message message) {
+  private static boolean requiresDurableState(Message message) {
     return message instanceof Message.VoteReply
         || message instanceof Message.VoteRequest
         || message instanceof Message.Appended;
   }
 
-  private void votes(Member voter, long term, long candidate, HardState durable) {
+  private void votes(SimulatedMember voter, long term, long candidate, HardState durable) {
     that(
         voter.votedTerm != term || voter.votedFor == candidate,
         () -> "R3 " + voter + " voted twice in term " + term);
@@ -209,22 +209,22 @@ final class RaftInvariants {
   }
 
   /** Checks that a voter's log does not extend beyond the candidate's within the same term (R7). */
-  private void chooses(Incarnation life, Message.VoteReply vote) {
+  private void checkCandidateLog(Incarnation incarnation, Message.VoteReply vote) {
     EntryId theirs = lastOfCandidate.get(new EntryId(vote.term(), vote.to()));
-    EntryId own = life.log.last();
+    EntryId own = incarnation.log.last();
     // While a vote waits to be persisted, the leader of a later term may send more entries.
-    boolean laterTerm = life.log.hardState().term() > vote.term();
+    boolean laterTerm = incarnation.log.hardState().term() > vote.term();
     that(
         theirs != null
             && (laterTerm || own.term() != theirs.term() || own.index() <= theirs.index()),
-        () -> "R7 " + life.member + " has " + own + " and votes for a log up to " + theirs);
+        () -> "R7 " + incarnation.member + " has " + own + " and votes for a log up to " + theirs);
   }
 
-  private void acknowledges(Incarnation life, Message.Appended ack) {
-    Member member = life.member;
+  private void checkAcknowledgement(Incarnation incarnation, Message.Appended ack) {
+    SimulatedMember member = incarnation.member;
     that(
-        ack.matchIndex() <= life.log.last().index(),
-        () -> "R11 " + member + " acknowledged " + ack + ", durable is " + life.log.last());
+        ack.matchIndex() <= incarnation.log.last().index(),
+        () -> "R11 " + member + " acknowledged " + ack + ", durable is " + incarnation.log.last());
     if (ack.term() > member.ackedTerm) {
       member.ackedTerm = ack.term();
       member.ackedIndex = 0;
@@ -237,7 +237,7 @@ final class RaftInvariants {
    * Checks that a term has only one leader, that a quorum elected it (R1), and that it has every
    * previously committed entry (R7).
    */
-  private void leads(Member member, long term) {
+  private void checkLeader(SimulatedMember member, long term) {
     Long known = leaderOfTerm.putIfAbsent(term, member.id);
     that(known == null || known == member.id, () -> "R1 two leaders in term " + term);
     if (known != null) {
@@ -245,18 +245,18 @@ final class RaftInvariants {
     }
     world.count("leader");
     world.trace.note("member %s leads in term %s", member.id, term);
-    Incarnation life = java.util.Objects.requireNonNull(member.life());
-    if (life.previousRelease) {
+    Incarnation incarnation = java.util.Objects.requireNonNull(member.incarnation());
+    if (incarnation.previousRelease) {
       termsOfPreviousRelease.add(term);
     }
     Set<Long> voted = new HashSet<>(votes.getOrDefault(new EntryId(term, member.id), Set.of()));
-    if (life.log.hardState().equals(new HardState(term, member.id))) {
+    if (incarnation.log.hardState().equals(new HardState(term, member.id))) {
       voted.add(member.id); // a sole voter sends no vote request, so only its disk shows its vote
     }
-    quorum(life, "R1 %s leads", voted::contains);
+    checkQuorum(incarnation, "R1 %s leads", voted::contains);
     EntryId last = world.reference.last();
     that(
-        last.term() >= term || life.raft.status().lastIndex() >= last.index(),
+        last.term() >= term || incarnation.raft.status().lastIndex() >= last.index(),
         () -> "R7 " + member + " leads term " + term + " and lacks " + last);
   }
 
@@ -267,15 +267,20 @@ final class RaftInvariants {
    *
    * @param decision the start of the failure message, with {@code %s} for the leader
    */
-  void quorum(Incarnation life, String decision, Predicate<Long> supports) {
-    RaftStatus status = before.getOrDefault(life.member, life.raft.status());
-    long knownIndex = coreApplied.getOrDefault(life.member, life.raft.coreAppliedIndex());
+  void checkQuorum(Incarnation incarnation, String decision, Predicate<Long> supports) {
+    RaftStatus status = previousStatus.getOrDefault(incarnation.member, incarnation.raft.status());
+    long knownIndex =
+        coreApplied.getOrDefault(incarnation.member, incarnation.raft.coreAppliedIndex());
     Collection<List<Long>> possible =
-        world.reference.voters(knownIndex, life.apply.view().appliedIndex());
+        world.reference.voters(knownIndex, incarnation.apply.view().appliedIndex());
     that(
         hasMajority(possible, supports),
         () ->
-            decision.formatted(life.member) + " without a majority of " + possible + ": " + status);
+            decision.formatted(incarnation.member)
+                + " without a majority of "
+                + possible
+                + ": "
+                + status);
   }
 
   private static boolean hasMajority(Collection<List<Long>> possible, Predicate<Long> supports) {
@@ -294,10 +299,10 @@ final class RaftInvariants {
   /**
    * Checks that a member loads a Raft snapshot only if it is newer than the member's state (R24).
    */
-  void loads(Incarnation life, EntryId snapshot) {
+  void checkSnapshotIsNewer(Incarnation incarnation, EntryId snapshot) {
     that(
-        snapshot.index() > life.apply.view().appliedIndex(),
-        () -> "R24 " + life.member + " loads the old snapshot of " + snapshot);
+        snapshot.index() > incarnation.apply.view().appliedIndex(),
+        () -> "R24 " + incarnation.member + " loads the old snapshot of " + snapshot);
   }
 
   /**
@@ -305,7 +310,7 @@ final class RaftInvariants {
    *
    * @return true if the entry has not been seen before
    */
-  private boolean stands(Entry entry) {
+  private boolean checkLogMatching(Entry entry) {
     int hash = Arrays.hashCode(entry.data()) * 31 + entry.kind().id();
     Integer known = written.putIfAbsent(EntryId.of(entry), hash);
     that(known == null || known == hash, () -> "R5 two entries as " + EntryId.of(entry));
@@ -316,15 +321,15 @@ final class RaftInvariants {
 
   /** Checks all members after every step of the scheduler. */
   @SuppressWarnings("ReferenceEquality") // the identity comparison is intentional
-  void look() {
-    for (Member member : world.members()) {
-      Incarnation life = member.life();
-      if (life == null || life.raft == null) {
-        before.remove(member);
+  void checkAfterStep() {
+    for (SimulatedMember member : world.members()) {
+      Incarnation incarnation = member.incarnation();
+      if (incarnation == null || incarnation.raft == null) {
+        previousStatus.remove(member);
         continue;
       }
-      RaftStatus now = life.raft.status();
-      RaftStatus old = before.putIfAbsent(member, now);
+      RaftStatus now = incarnation.raft.status();
+      RaftStatus old = previousStatus.putIfAbsent(member, now);
       boolean commitsFirst = now.commitIndex() > commitIndex;
       commitIndex = Math.max(commitIndex, now.commitIndex());
       if (old == null || old == now) {
@@ -345,12 +350,12 @@ final class RaftInvariants {
         beginningOfTerm.put(now.term(), old.lastIndex() + 1);
       }
       if (led && now.commitIndex() > old.commitIndex()) {
-        commits(life, now);
+        checkLeaderCommit(incarnation, now);
       } else if (commitsFirst && old.leaderId() != member.id) {
-        announcements.commitsFirst(life, now);
+        announcements.checkFollowerCommit(incarnation, now);
       }
-      before.put(member, now);
-      coreApplied.put(member, life.raft.coreAppliedIndex());
+      previousStatus.put(member, now);
+      coreApplied.put(member, incarnation.raft.coreAppliedIndex());
     }
   }
 
@@ -358,16 +363,16 @@ final class RaftInvariants {
    * Checks that a leader commits only entries that a quorum has on disk, and commits entries of
    * earlier terms only together with one of its own (R10).
    */
-  private void commits(Incarnation life, RaftStatus status) {
+  private void checkLeaderCommit(Incarnation incarnation, RaftStatus status) {
     that(
         isOfTerm(status.commitIndex(), status.term()),
-        () -> "R10 " + life.member + " commits only older terms: " + status);
-    quorum(
-        life,
+        () -> "R10 " + incarnation.member + " commits only older terms: " + status);
+    checkQuorum(
+        incarnation,
         "R10 %s commits",
         voter ->
-            voter == life.member.id
-                ? life.log.last().index() >= status.commitIndex()
+            voter == incarnation.member.id
+                ? incarnation.log.last().index() >= status.commitIndex()
                 : acked.getOrDefault(new EntryId(status.term(), voter), 0L)
                     >= status.commitIndex());
   }
@@ -378,19 +383,19 @@ final class RaftInvariants {
    * Checks at startup that the member's disk still has every vote, acknowledged entry and applied
    * entry (C9).
    */
-  void opened(Incarnation life) {
-    Member member = life.member;
+  void checkRecoveredState(Incarnation incarnation) {
+    SimulatedMember member = incarnation.member;
     recoveries++;
     coreApplied.remove(member);
-    before.remove(member);
-    HardState found = life.log.hardState();
+    previousStatus.remove(member);
+    HardState found = incarnation.log.hardState();
     that(
         found.term() >= member.votedTerm && found.term() >= member.ackedTerm,
         () -> "R2 " + member + " finds " + found + ", voted in " + member.votedTerm);
     that(
         found.term() > member.votedTerm || member.votedTerm == 0 || found.vote() == member.votedFor,
         () -> "R3 " + member + " forgot its vote for " + member.votedFor + ": " + found);
-    EntryId last = life.log.last();
+    EntryId last = incarnation.log.last();
     that(
         found.term() > member.ackedTerm || last.index() >= member.ackedIndex,
         () ->
@@ -398,19 +403,20 @@ final class RaftInvariants {
     that(
         last.index() >= member.appliedIndex,
         () -> "R9 " + member + " lost what it applied: " + member.appliedIndex + ", has " + last);
-    entries(life);
+    checkRecoveredEntries(incarnation);
   }
 
-  private void entries(Incarnation life) {
-    long from = Math.max(life.log.previous().index(), life.apply.view().appliedIndex()) + 1;
-    try (LogReader reader = life.log.reader(from)) {
+  private void checkRecoveredEntries(Incarnation incarnation) {
+    long from =
+        Math.max(incarnation.log.previous().index(), incarnation.apply.view().appliedIndex()) + 1;
+    try (LogReader reader = incarnation.log.reader(from)) {
       for (List<Entry> some = reader.next(1 << 16); !some.isEmpty(); some = reader.next(1 << 16)) {
         for (Entry entry : some) {
-          stands(entry);
-          boolean mustBe = entry.index() <= life.member.appliedIndex;
+          checkLogMatching(entry);
+          boolean mustBe = entry.index() <= incarnation.member.appliedIndex;
           that(
               !mustBe || world.reference.entry(entry.index()).term() == entry.term(),
-              () -> "R8 " + life.member + " finds another entry at " + entry.index());
+              () -> "R8 " + incarnation.member + " finds another entry at " + entry.index());
         }
       }
     }

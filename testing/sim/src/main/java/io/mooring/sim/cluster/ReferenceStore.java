@@ -73,7 +73,7 @@ final class ReferenceStore implements AutoCloseable {
    *
    * @return true if no other member has committed the entry before
    */
-  boolean committed(Entry entry) {
+  boolean checkAndApply(Entry entry) {
     long index = entry.index();
     if (index <= entries.size()) {
       Entry known = entries.get((int) index - 1);
@@ -119,7 +119,7 @@ final class ReferenceStore implements AutoCloseable {
    * Checks that the state published by a member is the state after its last applied entry (P25, M7,
    * M15).
    */
-  void published(long memberId, View view) {
+  void checkPublishedView(long memberId, View view) {
     if (view.appliedIndex() == 0) {
       return;
     }
@@ -140,7 +140,7 @@ final class ReferenceStore implements AutoCloseable {
   }
 
   /** Whether the state hash that a member has computed matches that of the committed log. */
-  boolean agrees(View view) {
+  boolean matchesStateHash(View view) {
     try (Snapshot snapshot = view.engine().snapshot()) {
       long index = snapshot.state().appliedIndex();
       return index == 0 || hasStateAt(index, view, snapshot);
@@ -153,7 +153,7 @@ final class ReferenceStore implements AutoCloseable {
    */
   private boolean hasStateAt(long index, View view, Snapshot snapshot) {
     if (view.engine() instanceof RangeTombstoneEngine) {
-      return StateHash.content(snapshot).equals(sums.get((int) index - 1));
+      return StateHash.computeSums(snapshot).equals(sums.get((int) index - 1));
     }
     EngineState state = snapshot.state();
     return StateHash.restore(snapshot).value(state.revision(), state.compactRevision())
@@ -161,7 +161,7 @@ final class ReferenceStore implements AutoCloseable {
   }
 
   /** Checks that an entry has the same outcome on a member as here (P25, M9, S15). */
-  void outcome(long memberId, long index, Outcome outcome) {
+  void checkOutcome(long memberId, long index, Outcome outcome) {
     Outcome known = outcomes.get((int) index - 1);
     that(
         outcome.deferred() == null
@@ -183,17 +183,17 @@ final class ReferenceStore implements AutoCloseable {
    * Reads a member's whole store, and checks that its content matches the stored checksums (M10)
    * and that it has every change since the compact revision (M5).
    */
-  void content(long memberId, View view) {
+  void checkContent(long memberId, View view) {
     try (Snapshot snapshot = view.engine().snapshot()) {
       that(
           view.engine() instanceof RangeTombstoneEngine
-              || StateHash.content(snapshot).equals(StateHash.restore(snapshot).sums()),
+              || StateHash.computeSums(snapshot).equals(StateHash.restore(snapshot).sums()),
           () -> "M10 member " + memberId + " stores something else than it says");
-      history(memberId, snapshot);
+      checkHistory(memberId, snapshot);
     }
   }
 
-  private void history(long memberId, Snapshot snapshot) {
+  private void checkHistory(long memberId, Snapshot snapshot) {
     long from = Math.max(1, snapshot.state().compactRevision());
     long to = snapshot.state().revision();
     try (ChangeCursor stored = snapshot.changes(from, to)) {

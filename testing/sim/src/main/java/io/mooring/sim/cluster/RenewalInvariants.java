@@ -38,7 +38,7 @@ final class RenewalInvariants {
         .onSuccess(
             leader.world.checked(
                 ttls -> {
-                  checkProof(leader, renewals, arrival);
+                  checkLeadershipConfirmed(leader, renewals, arrival);
                   checkTtls(leader, renewals, ttls);
                 }));
   }
@@ -47,7 +47,8 @@ final class RenewalInvariants {
    * Checks that a quorum confirmed the leader. The follower's message counts as a confirmation only
    * in its own term. In any other term, heartbeats must be sent after it arrives.
    */
-  private static void checkProof(Incarnation leader, Forwarded renewals, Arrival arrival) {
+  private static void checkLeadershipConfirmed(
+      Incarnation leader, Forwarded renewals, Arrival arrival) {
     RaftInvariants raft = leader.world.invariants;
     boolean confirmed = false;
     for (long term = arrival.term; term <= leader.raft.status().term(); term++) {

@@ -3,8 +3,8 @@ package io.mooring.sim.cluster;
 import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.api.storage.PinRegistry;
-import io.mooring.damage.Damage;
-import io.mooring.damage.Dispute;
+import io.mooring.damage.Corruption;
+import io.mooring.damage.HashMismatch;
 import io.mooring.damage.RepairSearch;
 import io.mooring.damage.StoreRepair;
 import io.mooring.log.LogConfig;
@@ -12,7 +12,7 @@ import io.mooring.log.LogException;
 import io.mooring.log.SegmentLog;
 import io.mooring.raft.core.EntryId;
 import io.mooring.simulated.SimScheduler.SimLoop;
-import io.mooring.snapshot.ReplacementStore;
+import io.mooring.snapshot.ReplacementStoreReceiver;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,18 +24,18 @@ import org.jspecify.annotations.Nullable;
  * production repair classes as the {@code member} package does for a member that has {@code join}
  * set and no recent corruption.
  */
-final class RepairProcess implements RepairSearch.Calls {
+final class RepairProcess implements RepairSearch.RepairRpcs {
 
-  private final Member member;
+  private final SimulatedMember member;
   private final World world;
-  private final Damage.Kind kind;
+  private final Corruption.Kind kind;
   private final SimLoop peerLoop;
   private final SimLoop transferLoop;
 
   /** Null until the Raft log has been checked. */
-  Transmission.@Nullable Receiver receiver;
+  SimulatedTransfer.@Nullable Receiver receiver;
 
-  RepairProcess(Member member, Damage.Kind kind) {
+  RepairProcess(SimulatedMember member, Corruption.Kind kind) {
     this.member = member;
     this.world = member.world;
     this.kind = kind;
@@ -47,14 +47,14 @@ final class RepairProcess implements RepairSearch.Calls {
   /** Starts the repair. May throw a simulated disk crash. */
   void start() {
     world.trace.note("member %d begins a repair", member.id);
-    if (kind == Damage.Kind.LOG) {
+    if (kind == Corruption.Kind.LOG) {
       search(RepairRequest.newBuilder().setNeed(RepairRequest.Need.QUORUM).build())
           .onSuccess(proven -> member.leaving = true);
       return;
     }
     LogConfig config = member.logConfig();
     try {
-      member.engines.settle(SegmentLog.beginning(member.disk, config));
+      member.engines.recoverInterruptedSwitch(SegmentLog.lastRestartPoint(member.disk, config));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -69,8 +69,8 @@ final class RepairProcess implements RepairSearch.Calls {
   }
 
   private void fetch(StoreRepair repair, RepairRequest request) {
-    ReplacementStore store =
-        new ReplacementStore(
+    ReplacementStoreReceiver store =
+        new ReplacementStoreReceiver(
             transferLoop,
             member.engines,
             (directory, listener, bytes) ->
@@ -78,13 +78,13 @@ final class RepairProcess implements RepairSearch.Calls {
             0,
             0,
             last -> install(repair, last));
-    receiver = new Transmission.Receiver(member, peerLoop, store.sink());
+    receiver = new SimulatedTransfer.Receiver(member, peerLoop, store.sink());
     var unused = search(request);
   }
 
   private boolean install(StoreRepair repair, EntryId last) {
     world.trace.note("member %d has fetched the store of index %d", member.id, last.index());
-    world.injector.switchesStore(member);
+    world.injector.onStoreSwitch(member);
     return repair.install(last);
   }
 
@@ -99,15 +99,15 @@ final class RepairProcess implements RepairSearch.Calls {
     if (world.leader() == null) {
       world.count("repaired without a leader");
     }
-    member.engines.dispute = Dispute.NONE;
-    member.mark = null;
-    member.stopped();
+    member.engines.hashMismatch = HashMismatch.NONE;
+    member.corruptionMarker = null;
+    member.cleanUpAfterStop();
     world.start(member);
   }
 
   private void failed(Throwable cause) {
-    if (cause instanceof LogException ofDisk && !ofDisk.isDamage()) {
-      world.syncFailed(ofDisk);
+    if (cause instanceof LogException ofDisk && !ofDisk.isCorruption()) {
+      world.onLogFailure(ofDisk);
     } else {
       world.fatal(member, "its repair", cause);
     }
@@ -132,6 +132,6 @@ final class RepairProcess implements RepairSearch.Calls {
         peerLoop,
         to,
         timeoutNs,
-        other -> other.replica.repairs().answer(greeted, other.peerLoop.nowNs() + timeoutNs));
+        other -> other.replica.repairs().respond(greeted, other.peerLoop.nowNs() + timeoutNs));
   }
 }

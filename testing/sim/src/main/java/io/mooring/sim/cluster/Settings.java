@@ -90,21 +90,21 @@ record Settings(
   }
 
   /** Returns settings without faults. */
-  static Settings calm() {
-    return calm(Guard.OFF);
+  static Settings withoutFaults() {
+    return withoutFaults(Guard.OFF);
   }
 
   /** Returns settings without faults, with the given expiry guard. */
-  static Settings calm(Guard guard) {
-    return calm(1 << 20, guard);
+  static Settings withoutFaults(Guard guard) {
+    return withoutFaults(1 << 20, guard);
   }
 
   /** Returns settings without faults, with the given {@code retainedBytes}. */
-  static Settings calm(long retainedBytes) {
-    return calm(retainedBytes, Guard.OFF);
+  static Settings withoutFaults(long retainedBytes) {
+    return withoutFaults(retainedBytes, Guard.OFF);
   }
 
-  private static Settings calm(long retainedBytes, Guard guard) {
+  private static Settings withoutFaults(long retainedBytes, Guard guard) {
     return new Settings(
         3,
         1 << 20,

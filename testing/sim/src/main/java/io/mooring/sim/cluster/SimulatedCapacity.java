@@ -1,7 +1,7 @@
 package io.mooring.sim.cluster;
 
 import io.mooring.admission.ClusterCapacity;
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
@@ -17,25 +17,25 @@ final class SimulatedCapacity {
 
   static final int SMALL_HEAP_BYTES = 9_000;
 
-  static final DiskSpace.Disk UNKNOWN_DISK = new DiskSpace.Disk(0, 0);
+  static final DiskSpaceMonitor.Disk UNKNOWN_DISK = new DiskSpaceMonitor.Disk(0, 0);
 
   private static final long DISK_BYTES = 1 << 20;
 
   /** Upper bound on the free space of a full disk, which leaves room for few deletes or none. */
-  private static final long MOST_FREE_BYTES = 32 << 10;
+  private static final long MAX_FREE_BYTES = 32 << 10;
 
   /** Whether the engine shares the Raft log's disk, which a fault may fill. */
   private final boolean sharedDisk;
 
   private final boolean smallHeap;
-  private final Incarnation life;
+  private final Incarnation incarnation;
   private final Loop loop;
 
-  SimulatedCapacity(Incarnation life, Loop loop) {
-    this.life = life;
+  SimulatedCapacity(Incarnation incarnation, Loop loop) {
+    this.incarnation = incarnation;
     this.loop = loop;
-    smallHeap = life.member.random.nextInt(4) == 0;
-    sharedDisk = life.member.random.nextBoolean();
+    smallHeap = incarnation.member.random.nextInt(4) == 0;
+    sharedDisk = incarnation.member.random.nextBoolean();
   }
 
   /** Returns how much heap the changes of one revision may use. */
@@ -43,9 +43,9 @@ final class SimulatedCapacity {
     return smallHeap ? SMALL_HEAP_BYTES : ClusterCapacity.UNLIMITED;
   }
 
-  DiskSpace.Disk engineDisk() {
-    return sharedDisk && life.member.diskFull
-        ? new DiskSpace.Disk(life.member.random.nextLong(MOST_FREE_BYTES), DISK_BYTES)
+  DiskSpaceMonitor.Disk engineDisk() {
+    return sharedDisk && incarnation.member.diskFull
+        ? new DiskSpaceMonitor.Disk(incarnation.member.random.nextLong(MAX_FREE_BYTES), DISK_BYTES)
         : UNKNOWN_DISK;
   }
 
@@ -54,15 +54,15 @@ final class SimulatedCapacity {
    * admits any delete.
    */
   boolean limitsDeletes() {
-    return smallHeap && life.member.engine != EngineKind.MEMORY;
+    return smallHeap && incarnation.member.engine != EngineKind.MEMORY;
   }
 
   /** Periodically reports this member's capacity to a random member, as pings do. */
   void report() {
-    World world = life.world;
-    Member member = life.member;
+    World world = incarnation.world;
+    SimulatedMember member = incarnation.member;
     long to = world.anyMember().id;
-    MemberCapacity report = life.restored.capacity().own();
+    MemberCapacity report = incarnation.restored.capacity().ownCapacity();
     if (to != member.id) {
       var unused =
           world.network.call(
@@ -71,7 +71,7 @@ final class SimulatedCapacity {
               to,
               Settings.SECOND,
               other -> {
-                other.restored.capacity().reported(member.id, report);
+                other.restored.capacity().recordReport(member.id, report);
                 return Future.succeededFuture();
               });
     }

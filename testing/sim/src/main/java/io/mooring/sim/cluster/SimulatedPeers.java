@@ -24,20 +24,20 @@ import io.vertx.core.Promise;
 import java.util.List;
 
 /**
- * Connects a process's replica to the simulated {@link Network} and to the invariant checks. Unlike
- * Raft's links, those from {@link #links} always know whether a process is running at the other
- * end.
+ * Connects a process's replica to the simulated {@link SimulatedNetwork} and to the invariant
+ * checks. Unlike Raft's links, those from {@link #links} always know whether a process is running
+ * at the other end.
  */
 final class SimulatedPeers implements Peers, LeaderClient {
 
-  private final Incarnation life;
-  private final Member member;
+  private final Incarnation incarnation;
+  private final SimulatedMember member;
   private final World world;
 
-  SimulatedPeers(Incarnation life) {
-    this.life = life;
-    this.member = life.member;
-    this.world = life.world;
+  SimulatedPeers(Incarnation incarnation) {
+    this.incarnation = incarnation;
+    this.member = incarnation.member;
+    this.world = incarnation.world;
   }
 
   /**
@@ -48,16 +48,16 @@ final class SimulatedPeers implements Peers, LeaderClient {
   public void connect(RaftDriver messages, SnapshotSink snapshots) {}
 
   @Override
-  public void follow(View view) {
-    life.applied(view);
+  public void updateMembers(View view) {
+    incarnation.onApplied(view);
   }
 
   @Override
   public void send(List<Message> messages) {
     for (Message message : messages) {
-      world.invariants.sends(life, message);
-      world.network.send(PreviousRelease.filter(life, message));
-      world.injector.sends(life, message);
+      world.invariants.onSend(incarnation, message);
+      world.network.send(PreviousRelease.filter(incarnation, message));
+      world.injector.onSend(incarnation, message);
     }
   }
 
@@ -69,22 +69,23 @@ final class SimulatedPeers implements Peers, LeaderClient {
 
   @Override
   public void send(long to, long term, SnapshotSource source) {
-    world.network.carry(life, to, term, new ObservedSource(to, source));
+    world.network.startTransfer(incarnation, to, term, new ObservedSource(to, source));
   }
 
   @Override
   public void cancelSends() {
-    world.network.cancelSends(life);
+    world.network.cancelSends(incarnation);
   }
 
   @Override
   public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
-    return life.raft
+    return incarnation
+        .raft
         .received(caller, snapshot)
         .onSuccess(
             installed -> {
               if (installed) {
-                world.injector.installed(life, snapshot);
+                world.injector.onSnapshotInstalled(incarnation, snapshot);
               }
             });
   }
@@ -94,16 +95,16 @@ final class SimulatedPeers implements Peers, LeaderClient {
     CompareRequest greeted = request.toBuilder().setGreeting(member.greeting()).build();
     return world.network.call(
         member,
-        life.peerLoop,
+        incarnation.peerLoop,
         to,
         timeoutNs,
-        other -> Future.succeededFuture(other.replica.comparison().answer(greeted)));
+        other -> Future.succeededFuture(other.replica.comparison().respond(greeted)));
   }
 
   @Override
   public boolean sendForRepair(long to, SnapshotSource source) {
-    if (!world.network.carries(life, to)) {
-      world.network.carry(life, to, Transmission.REPAIR_TERM, source);
+    if (!world.network.isTransferring(incarnation, to)) {
+      world.network.startTransfer(incarnation, to, SimulatedTransfer.REPAIR_TERM, source);
     }
     return true;
   }
@@ -128,8 +129,10 @@ final class SimulatedPeers implements Peers, LeaderClient {
     return new MemberLinks() {
       @Override
       public long connectedNs(long id) {
-        Member other = world.member(id);
-        return other == null || other.life() == null || world.network.isCut(member.id, id) ? -1 : 0;
+        SimulatedMember other = world.member(id);
+        return other == null || other.incarnation() == null || world.network.isCut(member.id, id)
+            ? -1
+            : 0;
       }
 
       @Override
@@ -154,7 +157,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
   }
 
   private Future<long[]> renewAt(Incarnation leader, long sentTerm, long[] ids, long sentNs) {
-    long term = life.previousRelease || leader.previousRelease ? 0 : sentTerm;
+    long term = incarnation.previousRelease || leader.previousRelease ? 0 : sentTerm;
     return RenewalInvariants.serve(
         leader, new RenewalInvariants.Forwarded(member.id, term, ids, sentNs));
   }
@@ -184,19 +187,19 @@ final class SimulatedPeers implements Peers, LeaderClient {
     }
 
     @Override
-    public Future<Opened> open(Loop caller) {
-      Future<Opened> opened = source.open(caller);
-      if (life.replica.comparison().isDisputed()) {
+    public Future<Outgoing> open(Loop caller) {
+      Future<Outgoing> opened = source.open(caller);
+      if (incarnation.replica.comparison().hasMismatch()) {
         ReferenceStore.that(opened.failed(), member + " gives away a disputed store");
         world.count("snapshot refused in a dispute");
-        world.damage.needsSnapshot(to);
+        world.corruption.needsSnapshot(to);
       }
       return opened;
     }
 
     @Override
-    public void refused() {
-      source.refused();
+    public void rejected() {
+      source.rejected();
     }
   }
 
@@ -221,10 +224,10 @@ final class SimulatedPeers implements Peers, LeaderClient {
     @Override
     public Future<Void> load(Loop caller, SnapshotMetadata transfer) {
       world.count("loading");
-      world.invariants.loads(life, transfer.last());
-      world.injector.loads();
+      world.invariants.checkSnapshotIsNewer(incarnation, transfer.last());
+      world.injector.onSnapshotLoad();
       Promise<Void> begins = caller.promise();
-      life.raftLoop.timer(member.nextLoadingNs(), begins::complete);
+      incarnation.raftLoop.timer(member.nextLoadingNs(), begins::complete);
       return begins.future().compose(begun -> snapshots.load(caller, transfer));
     }
 

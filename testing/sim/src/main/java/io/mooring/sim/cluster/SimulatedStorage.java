@@ -1,10 +1,10 @@
 package io.mooring.sim.cluster;
 
-import io.mooring.admission.DiskSpace;
+import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
-import io.mooring.damage.Dispute;
+import io.mooring.damage.HashMismatch;
 import io.mooring.damage.StateComparison;
 import io.mooring.log.SegmentLog;
 import io.mooring.raft.core.Configuration;
@@ -13,61 +13,61 @@ import io.mooring.snapshot.EngineDirectories;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** A process's open files, on the simulated disks of its {@link Member}. */
+/** A process's open files, on the simulated disks of its {@link SimulatedMember}. */
 record SimulatedStorage(
-    Incarnation life, MvccEngine engine, SegmentLog log, EngineListener successorListener)
-    implements Environment.Storage, StateComparison.Store {
+    Incarnation incarnation, MvccEngine engine, SegmentLog log, EngineListener successorListener)
+    implements Environment.Storage, StateComparison.StoreMetadata {
 
   @Override
   public PinRegistry pins() {
-    return life.pins;
+    return incarnation.pins;
   }
 
   @Override
   public @Nullable Configuration joining() {
-    return life.member.joining;
+    return incarnation.member.joining;
   }
 
   @Override
   public EngineDirectories engineDirectories() {
-    return life.member.engines;
+    return incarnation.member.engines;
   }
 
   @Override
   public MvccEngine openEngine(Path empty, EngineListener listener, long storeBytes) {
-    return life.member.engines.open(empty, listener, life.pins);
+    return incarnation.member.engines.open(empty, listener, incarnation.pins);
   }
 
   @Override
-  public DiskSpace.Disk engineDisk() {
-    return life.capacity.engineDisk();
+  public DiskSpaceMonitor.Disk engineDisk() {
+    return incarnation.capacity.engineDisk();
   }
 
   /** Returns an unknown size, because the Raft log itself reports when it runs out of space. */
   @Override
-  public DiskSpace.Disk logDisk() {
+  public DiskSpaceMonitor.Disk logDisk() {
     return SimulatedCapacity.UNKNOWN_DISK;
   }
 
   @Override
   public boolean isInherited() {
-    return life.member.engines.isInherited();
+    return incarnation.member.engines.isInherited();
   }
 
   @Override
   public void confirm(long index) {
-    life.world.count("state confirmed");
-    life.world.damage.confirmed(life.member.id);
-    life.member.engines.confirm(index);
+    incarnation.world.count("state confirmed");
+    incarnation.world.corruption.confirmed(incarnation.member.id);
+    incarnation.member.engines.confirm(index);
   }
 
   @Override
-  public Dispute storedDispute() {
-    return life.member.engines.dispute;
+  public HashMismatch storedHashMismatch() {
+    return incarnation.member.engines.hashMismatch;
   }
 
   @Override
-  public void store(Dispute dispute) {
-    life.member.engines.dispute = dispute;
+  public void store(HashMismatch hashMismatch) {
+    incarnation.member.engines.hashMismatch = hashMismatch;
   }
 }

@@ -75,12 +75,13 @@ public final class Simulation {
     long beganNs = System.nanoTime();
     long simulatedNs = 0;
     long done = 0;
-    Path directory = Run.directory();
+    Path directory = SimulationRun.createTempDirectory();
     try {
       while (done < seeds && System.nanoTime() - beganNs < limitNs) {
         long seed = first + done;
-        Run.Result result =
-            Run.of(seed, lengthSeconds * Settings.SECOND, engine, directory, () -> interrupted);
+        SimulationRun.Result result =
+            SimulationRun.runSeed(
+                seed, lengthSeconds * Settings.SECOND, engine, directory, () -> interrupted);
         out.println(line(seed, result));
         simulatedNs += result.simulatedNs();
         done++;
@@ -103,7 +104,7 @@ public final class Simulation {
   }
 
   /** Returns the summary line for a run that passed. */
-  private static String line(long seed, Run.Result result) {
+  private static String line(long seed, SimulationRun.Result result) {
     Report report = result.report();
     String faults =
         result.faults().entrySet().stream()

@@ -2,7 +2,7 @@ package io.mooring.sim.cluster;
 
 import static io.mooring.sim.cluster.ReferenceStore.that;
 
-import io.mooring.sim.cluster.LeaseHistory.Granted;
+import io.mooring.sim.cluster.LeaseHistory.GrantedLease;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,7 +18,7 @@ final class SteadyLeaseHolder {
   private static final long RENEWAL_NS = 400 * Settings.MS;
 
   private final World world;
-  private final List<Granted> leases = new ArrayList<>();
+  private final List<GrantedLease> leases = new ArrayList<>();
   private boolean stopped;
 
   SteadyLeaseHolder(World world) {
@@ -46,8 +46,8 @@ final class SteadyLeaseHolder {
    * Returns whether the lease has expired. A fault can explain that only if no renewal sent after
    * the last fault has succeeded.
    */
-  private boolean hasEnded(Granted lease) {
-    boolean unexplained = lease.lastRenewedNs() > world.injector.calmSinceNs();
+  private boolean hasEnded(GrantedLease lease) {
+    boolean unexplained = lease.lastRenewedNs() > world.injector.faultFreeSinceNs();
     if (unexplained) {
       world.count("lease renewed without faults");
       that(lease.goneNs() == null, "P18 lease " + lease.id + " has ended although it is renewed");

@@ -17,14 +17,14 @@ import java.util.stream.Stream;
 final class Trace {
 
   private static final int KEPT = 150;
-  private static final int KEPT_ANSWERS = 100;
+  private static final int KEPT_RESPONSES = 100;
   private static final int KEPT_DETAILS = 100;
   private static final int MAX_LENGTH = 300;
   private static final long PRIME = 0x9E3779B97F4A7C15L;
 
   private final LongSupplier clock;
   private final Deque<Event> tail = new ArrayDeque<>();
-  private final Deque<Event> answers = new ArrayDeque<>();
+  private final Deque<Event> responses = new ArrayDeque<>();
   private final Deque<Event> details = new ArrayDeque<>();
   private long hash = 1;
   private long events;
@@ -56,8 +56,8 @@ final class Trace {
   }
 
   /** Records a response to a client. Its text is built only if it is printed. */
-  void answer(Supplier<String> text, String what, long... numbers) {
-    add(answers, KEPT_ANSWERS, text, what, numbers);
+  void respond(Supplier<String> text, String what, long... numbers) {
+    add(responses, KEPT_RESPONSES, text, what, numbers);
   }
 
   /** Records a frequent event. */
@@ -88,7 +88,7 @@ final class Trace {
 
   /** Returns the last events, one per line. */
   String tail() {
-    return Stream.of(tail, answers, details)
+    return Stream.of(tail, responses, details)
         .flatMap(Deque::stream)
         .sorted(Comparator.comparingLong(Event::number))
         .map(Event::toString)

@@ -6,9 +6,9 @@ import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.base.WireBuffer;
 import io.mooring.check.Change;
 import io.mooring.check.CommittedLog;
+import io.mooring.check.RecordedWatch;
 import io.mooring.check.Report;
 import io.mooring.check.WatchCheck;
-import io.mooring.check.WatchTape;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.sim.KeySpace;
 import io.mooring.watch.WatchSession;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client that watches a prefix through one stream at a time. It moves between members, and
  * sometimes reads slowly. If a compaction removes revisions that it still needs, it starts a new
- * {@link WatchTape}.
+ * {@link RecordedWatch}.
  */
 final class WatchingClient {
 
@@ -36,10 +36,10 @@ final class WatchingClient {
   private final String name;
   private final String prefix;
   private final SplittableRandom random;
-  private final List<WatchTape> ended = new ArrayList<>();
+  private final List<RecordedWatch> endedRecordings = new ArrayList<>();
   private final List<Long> endedThrough = new ArrayList<>();
   private final PreviousValues previous = new PreviousValues();
-  private WatchTape tape;
+  private RecordedWatch recording;
   private long lastRevision;
   private @Nullable Stream stream;
   private long compactions;
@@ -51,7 +51,7 @@ final class WatchingClient {
     this.name = "follower " + id;
     this.prefix = prefix;
     this.random = world.random.split();
-    this.tape = new WatchTape(name, prefix, 1, new ArrayList<>());
+    this.recording = new RecordedWatch(name, prefix, 1, new ArrayList<>());
   }
 
   void start() {
@@ -59,7 +59,7 @@ final class WatchingClient {
         random.nextLong(4 * Settings.SECOND),
         () -> {
           if (!stopped) {
-            look();
+            manageStream();
             start();
           }
         });
@@ -68,37 +68,39 @@ final class WatchingClient {
   /** Closes the stream and opens no more. */
   void stop() {
     stopped = true;
-    leave();
+    closeStream();
   }
 
   /** Opens a stream if there is none, and occasionally closes the current one. */
-  private void look() {
+  private void manageStream() {
     Stream now = stream;
-    if (now != null && (now.life.member.life() != now.life || (!stays && random.nextInt(3) == 0))) {
-      leave();
+    if (now != null
+        && (now.incarnation.member.incarnation() != now.incarnation
+            || (!stays && random.nextInt(3) == 0))) {
+      closeStream();
       now = null;
     }
-    Member to = world.anyMember();
-    Incarnation life = to.life();
-    if (now == null && life != null && life.serving) {
-      Stream made = new Stream(life);
+    SimulatedMember to = world.anyMember();
+    Incarnation incarnation = to.incarnation();
+    if (now == null && incarnation != null && incarnation.serving) {
+      Stream made = new Stream(incarnation);
       stream = made;
-      life.clientLoop.execute(made::open);
+      incarnation.clientLoop.execute(made::open);
     } else if (now != null && random.nextBoolean()) {
       now.askForProgress();
     }
   }
 
   /** Keeps the current stream from now on, unless its member dies. */
-  void stay() {
+  void stopSwitching() {
     stays = true;
   }
 
-  private void leave() {
+  private void closeStream() {
     Stream now = stream;
     stream = null;
     if (now != null) {
-      now.life.clientLoop.execute(now::close);
+      now.incarnation.clientLoop.execute(now::close);
     }
   }
 
@@ -108,28 +110,30 @@ final class WatchingClient {
         .noneMatch(change -> change.revision() > lastRevision && change.key().startsWith(prefix));
   }
 
-  private void heard(Stream from, WatchResponse response) {
+  private void onResponse(Stream from, WatchResponse response) {
     if (from != stream) {
       return;
     }
-    if (from.life.flaw != Flaw.NONE) {
-      leave(); // corrupt data can be served until it is detected
+    if (from.incarnation.flaw != Flaw.NONE) {
+      closeStream(); // corrupt data can be served until it is detected
       return;
     }
     if (response.getCanceled()) {
       ReferenceStore.that(
           response.getCompactRevision() > 0, () -> "P16 " + name + " was canceled: " + response);
-      compacted(response.getCompactRevision());
-      leave();
+      onCompacted(response.getCompactRevision());
+      closeStream();
       return;
     }
     if (response.getCreated()) {
       return;
     }
-    response.getEventsList().forEach(previous::heard);
+    response.getEventsList().forEach(previous::record);
     List<Change> changes = response.getEventsList().stream().map(Change::of).toList();
-    tape.responses()
-        .add(new WatchTape.Response(world.nowNs(), response.getHeader().getRevision(), changes));
+    recording
+        .responses()
+        .add(
+            new RecordedWatch.Response(world.nowNs(), response.getHeader().getRevision(), changes));
     if (!changes.isEmpty()) {
       lastRevision = changes.get(changes.size() - 1).revision();
       world.trace.detail("a watcher got revision %d, %d changes", lastRevision, changes.size());
@@ -139,45 +143,45 @@ final class WatchingClient {
   /**
    * Starts a new recording at the compact revision, because earlier events are no longer available.
    */
-  private void compacted(long revision) {
+  private void onCompacted(long revision) {
     ReferenceStore.that(
         revision > lastRevision + 1,
         () -> "P13 " + name + " needs " + (lastRevision + 1) + ", refused with " + revision);
     compactions++;
-    ended.add(tape);
+    endedRecordings.add(recording);
     endedThrough.add(lastRevision);
     lastRevision = revision - 1;
-    tape = new WatchTape(name, prefix, revision, new ArrayList<>());
+    recording = new RecordedWatch(name, prefix, revision, new ArrayList<>());
   }
 
   /** Checks all received events against the committed log (P9 to P16). */
-  void judge(CommittedLog log, Report report) {
-    for (int i = 0; i < ended.size(); i++) {
-      WatchCheck.check(ended.get(i), log, endedThrough.get(i), report);
+  void check(CommittedLog log, Report report) {
+    for (int i = 0; i < endedRecordings.size(); i++) {
+      WatchCheck.check(endedRecordings.get(i), log, endedThrough.get(i), report);
     }
-    WatchCheck.check(tape, log, log.lastRevision(), report);
-    previous.judge(log, report);
-    report.judged("compacted followers", compactions);
+    WatchCheck.check(recording, log, log.lastRevision(), report);
+    previous.check(log, report);
+    report.checked("compacted followers", compactions);
   }
 
   /** One watch stream. It runs on its member's client loop and buffers a few responses. */
   private final class Stream implements WatchStream {
-    private final Incarnation life;
+    private final Incarnation incarnation;
     private final ArrayDeque<WatchResponse> queued = new ArrayDeque<>();
     private @Nullable WatchSession session;
     private boolean wasFull;
     private boolean taking;
     private boolean closed;
 
-    Stream(Incarnation life) {
-      this.life = life;
+    Stream(Incarnation incarnation) {
+      this.incarnation = incarnation;
     }
 
     void open() {
       if (closed) {
         return;
       }
-      WatchSession opened = life.hub.open(this);
+      WatchSession opened = incarnation.hub.open(this);
       session = opened;
       create(opened, lastRevision + 1);
       if (random.nextInt(3) == 0) {
@@ -201,7 +205,7 @@ final class WatchingClient {
     }
 
     void askForProgress() {
-      life.clientLoop.execute(
+      incarnation.clientLoop.execute(
           () -> {
             if (session != null && !closed) {
               session.requestProgress();
@@ -237,7 +241,7 @@ final class WatchingClient {
       if (!taking) {
         taking = true;
         long slowNs = random.nextInt(30) == 0 ? Settings.SECOND : 5 * Settings.MS;
-        life.clientLoop.timer(1 + random.nextLong(slowNs), this::take);
+        incarnation.clientLoop.timer(1 + random.nextLong(slowNs), this::take);
       }
     }
 
@@ -248,10 +252,10 @@ final class WatchingClient {
         return;
       }
       // A stream's responses arrive in order, so only reading them is delayed.
-      world.transport.loop.execute(() -> heard(this, response));
+      world.transport.loop.execute(() -> onResponse(this, response));
       if (wasFull && session != null && !closed) {
         wasFull = false;
-        session.drained();
+        session.onDrained();
       }
       if (!queued.isEmpty()) {
         takeLater();

@@ -4,7 +4,7 @@ import static io.mooring.sim.cluster.ReferenceStore.that;
 
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.PinRegistry;
-import io.mooring.damage.Damage;
+import io.mooring.damage.Corruption;
 import io.mooring.log.LogException;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Entry;
@@ -39,16 +39,16 @@ final class World implements AutoCloseable {
   final Trace trace;
   ReferenceStore reference;
   RaftInvariants invariants;
-  final DamageInvariants damage = new DamageInvariants(this);
-  final Network network;
-  final Transport transport;
-  final List<Client> clients = new ArrayList<>();
-  final List<WatchingClient> followers = new ArrayList<>();
+  final CorruptionInvariants corruption = new CorruptionInvariants(this);
+  final SimulatedNetwork network;
+  final ClientTransport transport;
+  final List<KvClient> clients = new ArrayList<>();
+  final List<WatchingClient> watchers = new ArrayList<>();
   final LeaseHistory leases = new LeaseHistory(this);
   final LeaseHolder leaseHolder;
   final LongLeaseHolder longLeaseHolder;
   final SteadyLeaseHolder steadyLeaseHolder = new SteadyLeaseHolder(this);
-  final Registry registry;
+  final SimulatedInstances registry;
   final PermissionClient permissions;
   final Operator operator;
   final FaultInjector injector;
@@ -56,11 +56,11 @@ final class World implements AutoCloseable {
   final Map<String, Integer> faults = new TreeMap<>();
   BooleanSupplier canceled = () -> false;
   private final Path root;
-  private final TreeMap<Long, Member> members = new TreeMap<>();
-  private List<Member> all = List.of();
+  private final TreeMap<Long, SimulatedMember> members = new TreeMap<>();
+  private List<SimulatedMember> all = List.of();
 
   /** The members whose process has failed in the current step. */
-  private final List<Member> exiting = new ArrayList<>();
+  private final List<SimulatedMember> exiting = new ArrayList<>();
 
   private int disks;
   private @Nullable AssertionError fault;
@@ -79,24 +79,24 @@ final class World implements AutoCloseable {
     trace = new Trace(scheduler::nowNs);
     reference = newReference(root.resolve("reference"));
     invariants = new RaftInvariants(this);
-    network = new Network(this);
-    transport = new Transport(this);
+    network = new SimulatedNetwork(this);
+    transport = new ClientTransport(this);
     for (long id = 1; id <= settings.voters(); id++) {
       add(id, null);
     }
     KeySpace keys = new KeySpace();
     for (int i = 0; i < CLIENTS; i++) {
-      clients.add(new Client(this, i, keys, i >= WRITERS));
+      clients.add(new KvClient(this, i, keys, i >= WRITERS));
     }
-    followers.add(new WatchingClient(this, 0, ""));
-    followers.add(new WatchingClient(this, 1, ""));
-    followers.add(new WatchingClient(this, 2, "r/"));
+    watchers.add(new WatchingClient(this, 0, ""));
+    watchers.add(new WatchingClient(this, 1, ""));
+    watchers.add(new WatchingClient(this, 2, "r/"));
     leaseHolder = new LeaseHolder(this);
     operator = new Operator(this);
     injector = new FaultInjector(this);
     permissions = new PermissionClient(this);
     longLeaseHolder = new LongLeaseHolder(this);
-    registry = new Registry(this);
+    registry = new SimulatedInstances(this);
   }
 
   private ReferenceStore newReference(Path directory) {
@@ -122,7 +122,7 @@ final class World implements AutoCloseable {
     try (ReferenceStore former = reference) {
       reference = newReference(root.resolve("reference-" + disks++));
       for (long index = 1; index <= lastIndex; index++) {
-        reference.committed(former.entry(index));
+        reference.checkAndApply(former.entry(index));
       }
     }
     invariants = new RaftInvariants(this);
@@ -148,9 +148,10 @@ final class World implements AutoCloseable {
 
   // Members.
 
-  Member add(long id, @Nullable Configuration joining) {
-    Member made = new Member(this, id, root.resolve("member-" + id + "-" + disks++), joining);
-    putIn(made);
+  SimulatedMember add(long id, @Nullable Configuration joining) {
+    SimulatedMember made =
+        new SimulatedMember(this, id, root.resolve("member-" + id + "-" + disks++), joining);
+    attach(made);
     return made;
   }
 
@@ -158,65 +159,66 @@ final class World implements AutoCloseable {
    * Returns a copy of a member with its disk as it would be after a power failure. The copy is not
    * added to the cluster.
    */
-  Member copy(Member original) {
-    Member copy = new Member(this, original.id, root.resolve("copy-" + disks++), original.joining);
-    copy.founding = original.founding;
+  SimulatedMember copy(SimulatedMember original) {
+    SimulatedMember copy =
+        new SimulatedMember(this, original.id, root.resolve("copy-" + disks++), original.joining);
+    copy.bootstrapCommand = original.bootstrapCommand;
     copy.disk = original.disk.crash();
     copy.engines.copyFrom(original.engines);
     return copy;
   }
 
-  void putIn(Member member) {
+  void attach(SimulatedMember member) {
     members.put(member.id, member);
     all = List.copyOf(members.values());
   }
 
-  /** Cuts a member's power, and removes it and its disk until {@link #putIn} is called. */
-  void takeOut(Member member) {
+  /** Cuts a member's power, and removes it and its disk until {@link #attach} is called. */
+  void detach(SimulatedMember member) {
     crash(member, true);
     members.remove(member.id);
     all = List.copyOf(members.values());
   }
 
   /** Returns a member, or null if it does not exist or no longer exists. */
-  @Nullable Member member(long id) {
+  @Nullable SimulatedMember member(long id) {
     return members.get(id);
   }
 
-  List<Member> members() {
+  List<SimulatedMember> members() {
     return all;
   }
 
   /** Returns the leader with the highest term, or null if there is none. */
-  @Nullable Member leader() {
-    Member newest = null;
+  @Nullable SimulatedMember leader() {
+    SimulatedMember newest = null;
     long term = 0;
-    for (Member member : all) {
-      Incarnation life = member.life();
-      if (life != null
-          && life.serving
-          && life.raft.status().leaderId() == member.id
-          && life.raft.status().term() > term) {
-        term = life.raft.status().term();
+    for (SimulatedMember member : all) {
+      Incarnation incarnation = member.incarnation();
+      if (incarnation != null
+          && incarnation.serving
+          && incarnation.raft.status().leaderId() == member.id
+          && incarnation.raft.status().term() > term) {
+        term = incarnation.raft.status().term();
         newest = member;
       }
     }
     return newest;
   }
 
-  Member anyMember() {
+  SimulatedMember anyMember() {
     return all.get(random.nextInt(all.size()));
   }
 
-  void start(Member member) {
+  void start(SimulatedMember member) {
     try {
       member.start();
     } catch (SimCrash atOpening) {
       count("crash at opening");
       crash(member, random.nextBoolean());
     } catch (RuntimeException e) {
-      if (e instanceof LogException ofDisk && !ofDisk.isDamage()) {
-        syncFailed(ofDisk);
+      if (e instanceof LogException ofDisk && !ofDisk.isCorruption()) {
+        onLogFailure(ofDisk);
       } else {
         fatal(member, "its start", e);
         member.crash(false);
@@ -226,16 +228,16 @@ final class World implements AutoCloseable {
   }
 
   /** Permanently deletes a removed member and its disk. */
-  void bury(Member member) {
+  void delete(SimulatedMember member) {
     crash(member, false);
-    member.buried = true;
+    member.deleted = true;
     member.engines.closeAll();
     members.remove(member.id);
     all = List.copyOf(members.values());
   }
 
-  void crash(Member member, boolean powerLoss) {
-    if (member.up()) {
+  void crash(SimulatedMember member, boolean powerLoss) {
+    if (member.isUp()) {
       fault(powerLoss ? "power loss" : "kill");
       member.crash(powerLoss);
     }
@@ -243,27 +245,28 @@ final class World implements AutoCloseable {
 
   // Called by members.
 
-  void committed(Incarnation life, Entry entry) {
-    if (reference.committed(entry)) {
-      trace.detail("member %d commits %d of term %d", life.member.id, entry.index(), entry.term());
-      damage.committed();
+  void onCommitted(Incarnation incarnation, Entry entry) {
+    if (reference.checkAndApply(entry)) {
+      trace.detail(
+          "member %d commits %d of term %d", incarnation.member.id, entry.index(), entry.term());
+      corruption.checkAlarmHasCause();
     }
-    life.member.appliedIndex = Math.max(life.member.appliedIndex, entry.index());
+    incarnation.member.appliedIndex = Math.max(incarnation.member.appliedIndex, entry.index());
   }
 
   /**
    * Handles a fatal error. A corrupt member exits, and is marked if the cause proves the
    * corruption. Any other fatal error fails the run.
    */
-  void fatal(Member member, String where, Throwable cause) {
-    Damage proven = Damage.provenBy(cause);
-    Incarnation life = member.life();
-    if (proven != null && DamageInvariants.has(member, proven)) {
+  void fatal(SimulatedMember member, String where, Throwable cause) {
+    Corruption proven = Corruption.provenBy(cause);
+    Incarnation incarnation = member.incarnation();
+    if (proven != null && CorruptionInvariants.isGenuine(member, proven)) {
       trace.note("member %d is marked " + proven.kind() + " in " + where, member.id);
       count("marked " + proven.kind());
-      member.mark = proven;
+      member.corruptionMarker = proven;
       exiting.add(member);
-    } else if (proven == null && life != null && life.flaw == Flaw.LOST_DATA) {
+    } else if (proven == null && incarnation != null && incarnation.flaw == Flaw.LOST_DATA) {
       count("defect without a proof");
       member.verificationDue = true;
       exiting.add(member);
@@ -304,7 +307,8 @@ final class World implements AutoCloseable {
    */
   void await(String what, long atMostNs, BooleanSupplier condition) {
     runUntil(atMostNs, condition);
-    that(condition.getAsBoolean(), () -> "P23 it took too long: " + what + "; " + standings());
+    that(
+        condition.getAsBoolean(), () -> "P23 it took too long: " + what + "; " + describeMembers());
   }
 
   /** Advances time until a condition holds or {@code atMostNs} has elapsed. */
@@ -322,20 +326,20 @@ final class World implements AutoCloseable {
     try {
       that(scheduler.step(), "nothing is left to do");
     } catch (SimCrash ofDisk) {
-      diskDied();
+      onDiskCrash();
     } catch (LogException ofDisk) {
-      syncFailed(ofDisk);
+      onLogFailure(ofDisk);
     }
     exiting.forEach(member -> member.crash(false));
     exiting.clear();
-    invariants.look();
+    invariants.checkAfterStep();
     if (fault != null) {
       throw fault;
     }
   }
 
-  private void diskDied() {
-    for (Member member : members()) {
+  private void onDiskCrash() {
+    for (SimulatedMember member : members()) {
       if (member.disk.calls() >= member.disk.crashAtCall) {
         fault("crash in a file call");
         crash(member, random.nextInt(3) > 0);
@@ -347,17 +351,17 @@ final class World implements AutoCloseable {
    * Handles a Raft log failure. Crashes each member whose disk failed a sync (S2), which loses its
    * unsynced data, and stops each member that ran out of disk space.
    */
-  void syncFailed(LogException thrown) {
+  void onLogFailure(LogException thrown) {
     boolean planned = false;
-    for (Member member : all) { // including those that have not noticed the failure yet
+    for (SimulatedMember member : all) { // including those that have not noticed the failure yet
       if (member.disk.syncs() >= member.disk.failSync) {
         fault("sync failed");
         crash(member, true);
         planned = true;
       }
     }
-    for (Member member : all) {
-      if (member.diskFull && member.disk.refusedWrites > 0) {
+    for (SimulatedMember member : all) {
+      if (member.diskFull && member.disk.rejectedWrites > 0) {
         fault("stopped by a full disk");
         crash(member, false);
         planned = true;
@@ -368,13 +372,17 @@ final class World implements AutoCloseable {
     }
   }
 
-  private String standings() {
+  private String describeMembers() {
     StringBuilder text = new StringBuilder();
-    for (Member member : members()) {
-      Incarnation life = member.life();
+    for (SimulatedMember member : members()) {
+      Incarnation incarnation = member.incarnation();
       text.append(member).append(": ");
-      text.append(life == null ? "down" : life.raft.status() + " serving=" + life.serving);
-      text.append(member.mark == null ? "" : ", marked " + member.mark.kind());
+      text.append(
+          incarnation == null
+              ? "down"
+              : incarnation.raft.status() + " serving=" + incarnation.serving);
+      text.append(
+          member.corruptionMarker == null ? "" : ", marked " + member.corruptionMarker.kind());
       text.append(member.hasFlaw() ? ", with a flaw; " : "; ");
     }
     return text.toString();
@@ -382,10 +390,10 @@ final class World implements AutoCloseable {
 
   @Override
   public void close() {
-    for (Member member : members()) {
-      Incarnation life = member.life();
-      if (life != null) {
-        life.kill();
+    for (SimulatedMember member : members()) {
+      Incarnation incarnation = member.incarnation();
+      if (incarnation != null) {
+        incarnation.kill();
       }
       member.engines.closeAll();
     }

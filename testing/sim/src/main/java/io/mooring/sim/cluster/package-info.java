@@ -3,16 +3,16 @@
  * the Raft log, the state machine, the storage engine, Raft snapshots, watches, leases and the
  * key-value service. The event loops, clocks, disks, network and clients are simulated. Every
  * random choice derives from one seed, so a seed reproduces its run exactly. Start with {@code
- * Run}.
+ * SimulationRun}.
  *
  * <pre>
  *   Simulation              the command-line entry point, which runs seeds in sequence
- *   Run                     runs one seed: with faults, then without, then the final checks
+ *   SimulationRun           runs one seed: with faults, then without, then the final checks
  *   World                   a run's members, network, clients and faults; advances time
  *   Settings                a run's limits and the kinds of faults that it injects
  *   Switches                the safeguards and operations that only some runs enable
  *
- *   Member                  the state that survives a crash: disk, engine directories, votes
+ *   SimulatedMember         the state that survives a crash: disk, engine directories, votes
  *   Incarnation             one process of a member, from the key-value service down to its files
  *   SimulatedStorage, SimulatedPeers, SimulatedCapacity
  *                           the environment of that process's replica
@@ -20,20 +20,20 @@
  *   EngineStorage           a member's engine directories
  *   EngineKind              the storage engines; the disk-based ones run on a simulated store
  *
- *   Network                 delivers peer messages, and drops, duplicates and delays them
- *   Transmission            sends one Raft snapshot between members
+ *   SimulatedNetwork        delivers peer messages, and drops, duplicates and delays them
+ *   SimulatedTransfer       sends one Raft snapshot between members
  *   PreviousRelease         clears the message fields that the previous release doesn't know
- *   Transport               delivers client requests to members, and their responses
+ *   ClientTransport         delivers client requests to members, and their responses
  *   FaultInjector           injects crashes, power failures, partitions, pauses and disk faults
  *   IdleScenarios           scripted faults around announcements and expiries, after the workload
  *   Trace                   a run's events, which are printed on failure
  *
- *   Client                  reads and writes keys, and records every request
+ *   KvClient                reads and writes keys, and records every request
  *   WatchingClient          watches a prefix and records the events
  *   LeaseHolder             grants, renews and revokes short leases
  *   LongLeaseHolder         renews long leases during leadership transfers
  *   SteadyLeaseHolder       renews one lease, which may expire only because of a fault
- *   Registry                registers instances and partitions them together, for the expiry guard
+ *   SimulatedInstances      registers instances and partitions them together, for the expiry guard
  *   LaggingDelete           sends a lagging member a delete that exceeds its heap
  *   Operator                compacts, transfers leadership and changes the membership
  *
@@ -44,11 +44,11 @@
  *   AnnouncementInvariants  checks when leaders announce an index and followers commit it
  *   ReadProbe               checks that a leader's reads cover what it has announced
  *   RenewalInvariants       checks the leadership confirmation for forwarded renewals and expiries
- *   DamageInvariants        checks that every corruption marker and CORRUPT alarm has a cause
+ *   CorruptionInvariants    checks that every corruption marker and CORRUPT alarm has a cause
  * </pre>
  *
- * <p>Two more kinds of run are in the test sources: {@code DamageRun} also corrupts members, and
- * {@code MembershipRun} bootstraps, joins and replaces them.
+ * <p>Two more kinds of run are in the test sources: {@code CorruptionRun} also corrupts members,
+ * and {@code MembershipRun} bootstraps, joins and replaces them.
  *
  * <p>On most members, every range delete and every lease expiry or revocation is treated as a large
  * delete. A run injects these faults:
@@ -74,10 +74,10 @@
  *       store. That store is never cold, so nothing is prefetched.
  *   <li>Connections, TLS, gRPC, and clients' fair shares and borrowed memory. Tests with real
  *       processes cover them.
- *   <li>The registry, including its use of a full store's {@code Reserve}. {@code RegistryModelIT},
- *       {@code EveryRouteIT} and {@code RegistryYearIT} cover it.
+ *   <li>The registry, including its use of a full store's {@code NoSpaceBypass}. {@code
+ *       RegistryModelIT}, {@code EveryRouteIT} and {@code RegistryYearIT} cover it.
  *   <li>Data directory files, conversion, defragmentation, metrics, and the reports from {@code
- *       BackgroundTasks} and {@code DamageWatch}. Whole-member tests cover them.
+ *       BackgroundTasks} and {@code CorruptionReporter}. Whole-member tests cover them.
  * </ul>
  *
  * <p>Internal: not a supported API.

@@ -32,7 +32,7 @@ class CatchUpTest {
   @BeforeEach
   void begin() {
     Settings settings =
-        ConfigBuilder.from(Settings.calm(RETAINED_BYTES))
+        ConfigBuilder.from(Settings.withoutFaults(RETAINED_BYTES))
             .with(Settings::segmentBytes, 4_096)
             .with(Settings::retainedEntries, 5)
             .with(Settings::syncNs, Settings.SECOND / 2)
@@ -48,15 +48,15 @@ class CatchUpTest {
     world.close();
   }
 
-  private Member leader() {
+  private SimulatedMember leader() {
     return java.util.Objects.requireNonNull(world.leader(), "no leader");
   }
 
-  private Member follower() {
+  private SimulatedMember follower() {
     return world.members().get(leader().id == 1 ? 1 : 0);
   }
 
-  private void write(Member through) {
+  private void write(SimulatedMember through) {
     PutRequest request =
         PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("key"))
@@ -68,14 +68,14 @@ class CatchUpTest {
         PutResponse.parser(),
         answer -> {
           written += answer.ok() ? 1 : 0;
-          if (through.up()) {
+          if (through.isUp()) {
             write(through);
           }
         });
   }
 
   /** Writes a number of times, and then waits until a member has applied almost all of it. */
-  private void writeAndCatchUp(Member away, int writes) {
+  private void writeAndCatchUp(SimulatedMember away, int writes) {
     int before = written;
     world.await("writes", 100 * Settings.SECOND, () -> written >= before + writes);
     world.start(away);
@@ -83,8 +83,8 @@ class CatchUpTest {
         "the member catches up",
         20 * Settings.SECOND,
         () ->
-            away.life != null
-                && away.life.serving
+            away.incarnation != null
+                && away.incarnation.serving
                 && away.appliedIndex > leader().appliedIndex - 20);
   }
 
@@ -95,7 +95,7 @@ class CatchUpTest {
   @Test
   @Covers("R25")
   void aFollowerCatchesUpFromTheLogOnDisk() {
-    Member away = follower();
+    SimulatedMember away = follower();
     write(leader());
     world.crash(away, false);
     writeAndCatchUp(away, 500); // more than ten times the entries in memory
@@ -107,7 +107,7 @@ class CatchUpTest {
   @Covers({"R5", "R25"})
   @Tag("gate")
   void aFormerLeaderCatchesUpFromTheLogOnDisk() {
-    Member away = leader();
+    SimulatedMember away = leader();
     for (int i = 0; i < 40; i++) {
       write(away);
     }
@@ -126,7 +126,7 @@ class CatchUpTest {
   @Covers("R25")
   @Tag("gate")
   void theLogGrowsBeyondItsLimitWhileAMemberReceivesASnapshot() {
-    Member away = follower();
+    SimulatedMember away = follower();
     write(leader());
     world.crash(away, false);
     long beganNs = world.nowNs();
@@ -140,7 +140,7 @@ class CatchUpTest {
   @Covers("R25")
   @Tag("gate")
   void theLogIsHeldForAMemberThatFallsSilentAfterItsSnapshot() {
-    Member away = follower();
+    SimulatedMember away = follower();
     write(leader());
     world.crash(away, false);
     world.await("writes", 100 * Settings.SECOND, () -> written >= 8_000);
@@ -162,15 +162,15 @@ class CatchUpTest {
   @Test
   @Covers("R25")
   void noLogIsHeldForAMemberThatRefusesEverySnapshot() {
-    Member away = follower();
-    away.refusesSnapshots = true;
+    SimulatedMember away = follower();
+    away.rejectsSnapshots = true;
     write(leader());
     world.crash(away, false);
     world.await("writes", 100 * Settings.SECOND, () -> written >= 1_500);
     world.start(away);
     world.await("more writes", 100 * Settings.SECOND, () -> written >= 3_000);
 
-    SegmentLog log = java.util.Objects.requireNonNull(leader().life).log;
+    SegmentLog log = java.util.Objects.requireNonNull(leader().incarnation).log;
     assertThat(snapshots()).isGreaterThan(1);
     assertThat(log.last().index() - log.previous().index()).isLessThan(700);
   }
@@ -180,7 +180,7 @@ class CatchUpTest {
   @Covers("R25")
   @Tag("gate")
   void aMemberThatWasAwayForTooLongGetsOneSnapshot() {
-    Member away = follower();
+    SimulatedMember away = follower();
     away.loadingNs = Settings.SECOND;
     write(leader());
     world.crash(away, false);

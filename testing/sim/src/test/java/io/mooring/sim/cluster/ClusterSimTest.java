@@ -74,16 +74,16 @@ class ClusterSimTest {
   @Covers({"C7", "C8"})
   @Tag("gate")
   void membersAgreeWhenNothingGoesWrong() {
-    Run.Result result =
-        Run.of(
+    SimulationRun.Result result =
+        SimulationRun.runSeed(
             1,
             5 * Settings.SECOND,
             new SplittableRandom(1),
-            Settings.calm(),
+            Settings.withoutFaults(),
             directory,
             () -> false);
     assertThat(result.report().count("unknown outcomes")).isZero();
-    assertThat(result.report().count(Linearizability.JUDGED)).isGreaterThan(100);
+    assertThat(result.report().count(Linearizability.CHECKED_OPERATIONS)).isGreaterThan(100);
   }
 
   @Test
@@ -112,7 +112,10 @@ class ClusterSimTest {
     assertThat(
             LongStream.range(170, 2_000)
                 .filter(ClusterSimTest::compactsUnderSmallestQuota)
-                .mapToObj(seed -> Run.of(seed, 15 * Settings.SECOND, null, directory, () -> false))
+                .mapToObj(
+                    seed ->
+                        SimulationRun.runSeed(
+                            seed, 15 * Settings.SECOND, null, directory, () -> false))
                 .anyMatch(result -> result.counts().containsKey("alarm outlasts history")))
         .isTrue();
   }
@@ -130,13 +133,15 @@ class ClusterSimTest {
         seed < first + seeds
             || (seed < first + MOST_SEEDS && !counts.keySet().containsAll(demanded));
         seed++) {
-      Run.Result result = Run.of(seed, LENGTH_NS, null, directory, () -> false);
+      SimulationRun.Result result =
+          SimulationRun.runSeed(seed, LENGTH_NS, null, directory, () -> false);
       result.counts().forEach((what, count) -> counts.merge(what, count, Integer::sum));
-      for (String what : List.of(Linearizability.JUDGED, "watch events", "ended leases")) {
+      for (String what :
+          List.of(Linearizability.CHECKED_OPERATIONS, "watch events", "ended leases")) {
         judged.merge(what, result.report().count(what), Long::sum);
       }
     }
-    assertThat(judged.get(Linearizability.JUDGED)).isGreaterThan(100L * seeds);
+    assertThat(judged.get(Linearizability.CHECKED_OPERATIONS)).isGreaterThan(100L * seeds);
     assertThat(judged.get("watch events")).isGreaterThan(100L * seeds);
     assertThat(demanded).isSubsetOf(counts.keySet());
     return judged;
@@ -179,7 +184,8 @@ class ClusterSimTest {
   private static List<String> hashes(long first, int seeds, Path directory) {
     List<String> hashes = new ArrayList<>();
     for (long seed = first; seed < first + seeds; seed++) {
-      Run.Result result = Run.of(seed, 8 * Settings.SECOND, null, directory, () -> false);
+      SimulationRun.Result result =
+          SimulationRun.runSeed(seed, 8 * Settings.SECOND, null, directory, () -> false);
       hashes.add(seed + " " + result.events() + " " + Long.toHexString(result.traceHash()));
     }
     return hashes;

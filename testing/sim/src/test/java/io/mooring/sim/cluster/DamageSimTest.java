@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Volume;
-import io.mooring.damage.Damage;
+import io.mooring.damage.Corruption;
 import io.mooring.simulated.ConfigBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@link DamageRun}. {@code -Ddamage.seed} and {@code .seeds} choose other seeds. */
+/** Runs {@link CorruptionRun}. {@code -Ddamage.seed} and {@code .seeds} choose other seeds. */
 @Tag("gate")
 class DamageSimTest {
 
@@ -47,20 +47,21 @@ class DamageSimTest {
   void damageIsRepairedAndNoSoundMemberIsCalledDamaged() throws IOException {
     Set<String> events = new TreeSet<>();
     for (int i = 0; i < SEEDS || (i < MOST_SEEDS && !events.containsAll(DEMANDED)); i++) {
-      events.addAll(DamageRun.of(FIRST_SEED + i).keySet());
+      events.addAll(CorruptionRun.of(FIRST_SEED + i).keySet());
     }
     assertThat(DEMANDED).isSubsetOf(events);
   }
 
   @Test
   void aSeedAlwaysGivesTheSameRun() throws IOException {
-    assertThat(DamageRun.of(FIRST_SEED)).isEqualTo(DamageRun.of(FIRST_SEED));
+    assertThat(CorruptionRun.of(FIRST_SEED)).isEqualTo(CorruptionRun.of(FIRST_SEED));
   }
 
   @Test
   void aRepairSurvivesACrashAtEachCallToTheDisk(@TempDir Path root) {
     try (World world = startedCluster(root)) {
-      Member follower = world.members().get(requireNonNull(world.leader()).id == 1 ? 1 : 0);
+      SimulatedMember follower =
+          world.members().get(requireNonNull(world.leader()).id == 1 ? 1 : 0);
       int calls = 0;
       do {
         world.crash(follower, true);
@@ -72,24 +73,27 @@ class DamageSimTest {
             () -> world.reference.last().index() > lastIndex);
         world.start(follower);
         follower.disk.crashAtCall = follower.disk.calls() + ++calls;
-        world.await("a crash", 10 * Settings.SECOND, () -> !follower.up() || follower.mark == null);
-        if (!follower.up()) {
+        world.await(
+            "a crash",
+            10 * Settings.SECOND,
+            () -> !follower.isUp() || follower.corruptionMarker == null);
+        if (!follower.isUp()) {
           world.start(follower);
         }
-        world.await("the repair", 10 * Settings.SECOND, () -> follower.mark == null);
+        world.await("the repair", 10 * Settings.SECOND, () -> follower.corruptionMarker == null);
       } while (world.counts.get("crash during a repair") == calls);
 
       assertThat(calls).isGreaterThan(10);
-      new Run(world).finish();
+      new SimulationRun(world).finish();
     }
   }
 
   @Test
   void theOnlyRunningCopyOfAnAcknowledgedWriteSurvivesARepairWithoutALeader(@TempDir Path root) {
     try (World world = startedCluster(root)) {
-      Member leader = requireNonNull(world.leader());
-      List<Member> others = world.members().stream().filter(it -> it != leader).toList();
-      Member donor = others.get(0);
+      SimulatedMember leader = requireNonNull(world.leader());
+      List<SimulatedMember> others = world.members().stream().filter(it -> it != leader).toList();
+      SimulatedMember donor = others.get(0);
 
       world.run(Settings.SECOND);
       world.crash(donor, false);
@@ -106,24 +110,24 @@ class DamageSimTest {
       world.await(
           "the donor catches up", 20 * Settings.SECOND, () -> donor.appliedIndex > committedIndex);
       assertThat(world.counts).containsEntry("repaired without a leader", 1);
-      new Run(world).finish();
+      new SimulationRun(world).finish();
     }
   }
 
   private static World startedCluster(Path root) {
     Settings settings =
-        ConfigBuilder.from(Settings.calm()).with(Settings::segmentBytes, 16_384).build();
+        ConfigBuilder.from(Settings.withoutFaults()).with(Settings::segmentBytes, 16_384).build();
     World world = new World(1, root, new SplittableRandom(1), settings);
     world.network.calm();
     world.members().forEach(world::start);
     world.await("a leader", 10 * Settings.SECOND, () -> world.leader() != null);
     world.clients.get(0).start();
-    world.followers.forEach(WatchingClient::start);
+    world.watchers.forEach(WatchingClient::start);
     return world;
   }
 
-  private static void loseStore(Member member) {
+  private static void loseStore(SimulatedMember member) {
     member.engines.loseFiles();
-    member.mark = new Damage(Damage.Kind.STORE, "its files are lost");
+    member.corruptionMarker = new Corruption(Corruption.Kind.STORE, "its files are lost");
   }
 }

@@ -37,14 +37,14 @@ class LeaderChangeTest {
   private World world;
   private int written;
   private int failed;
-  private final Map<Member, Long> slowestNs = new HashMap<>();
+  private final Map<SimulatedMember, Long> slowestNs = new HashMap<>();
 
   @BeforeEach
   void begin() {
-    world = new World(1, root, new SplittableRandom(1), Settings.calm());
+    world = new World(1, root, new SplittableRandom(1), Settings.withoutFaults());
     world.members().forEach(world::start);
     world.await("a leader", 10 * ELECTION_TIMEOUT_NS, () -> world.leader() != null);
-    for (Member member : world.members()) {
+    for (SimulatedMember member : world.members()) {
       for (int i = 0; i < WRITERS; i++) {
         write(member);
       }
@@ -58,7 +58,7 @@ class LeaderChangeTest {
     world.close();
   }
 
-  private void write(Member through) {
+  private void write(SimulatedMember through) {
     long beganNs = world.nowNs();
     PutRequest request = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build();
     world.transport.call(
@@ -66,7 +66,7 @@ class LeaderChangeTest {
         (life, context) -> life.kv.put(context, request),
         PutResponse.parser(),
         answer -> {
-          if (through.up()) {
+          if (through.isUp()) {
             written++;
             failed += answer.ok() ? 0 : 1;
             slowestNs.merge(through, world.nowNs() - beganNs, Math::max);
@@ -75,19 +75,19 @@ class LeaderChangeTest {
         });
   }
 
-  private Member leader() {
+  private SimulatedMember leader() {
     return java.util.Objects.requireNonNull(world.leader(), "no leader");
   }
 
-  private static Incarnation life(Member member) {
-    return java.util.Objects.requireNonNull(member.life());
+  private static Incarnation life(SimulatedMember member) {
+    return java.util.Objects.requireNonNull(member.incarnation());
   }
 
-  private Member follower() {
+  private SimulatedMember follower() {
     return world.members().get(leader().id == 1 ? 1 : 0);
   }
 
-  private Future<Void> transfer(Member from, Member to) {
+  private Future<Void> transfer(SimulatedMember from, SimulatedMember to) {
     return life(from).raft.transfer(world.transport.loop, to.id, Long.MAX_VALUE);
   }
 
@@ -96,7 +96,7 @@ class LeaderChangeTest {
   @Tag("gate")
   void noWriteWaitsForATimeoutDuringTransfers() {
     for (int i = 0; i < 30; i++) {
-      Member to = follower();
+      SimulatedMember to = follower();
       Future<Void> transferred = transfer(leader(), to);
       world.await("the transfer", ELECTION_TIMEOUT_NS, transferred::succeeded);
       world.run(world.random.nextLong(200 * Settings.MS));
@@ -111,8 +111,8 @@ class LeaderChangeTest {
   @Covers("R23")
   @Tag("gate")
   void noWriteWaitsForATimeoutWhenATransferFails() {
-    Member old = leader();
-    Member paused = follower();
+    SimulatedMember old = leader();
+    SimulatedMember paused = follower();
     Future<Void> transferred = transfer(old, paused);
     life(paused).pause(null, 3 * ELECTION_TIMEOUT_NS / 2);
     world.run(3 * ELECTION_TIMEOUT_NS / 2 - 10 * Settings.MS);
@@ -141,7 +141,7 @@ class LeaderChangeTest {
   @Covers("P23")
   @Tag("gate")
   void writesGoOnWithinThreeElectionTimeoutsAfterALeaderFallsSilent(boolean paused) {
-    Member old = leader();
+    SimulatedMember old = leader();
     if (paused) {
       life(old).pause(null, 10 * ELECTION_TIMEOUT_NS);
     } else {

@@ -8,7 +8,7 @@ import io.mooring.check.Change;
 import io.mooring.log.LogReader;
 import io.mooring.log.SegmentLog;
 import io.mooring.machine.cluster.MemberTable;
-import io.mooring.membership.NewcomerDecision.Place;
+import io.mooring.membership.JoinDecision.StartAsMember;
 import io.mooring.raft.core.Entry;
 import io.mooring.sim.cluster.SharedFlags.State;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ final class MembershipInvariants {
   private static final long ROUND_NS = 2_600 * MS;
 
   /** A running member that can reach an empty server. */
-  private record Contact(Server.Running member, Server.Search empty) {}
+  private record Contact(SimulatedServer.Running member, SimulatedServer.Search empty) {}
 
   private final SharedFlags flags;
   private final ServerNetwork network;
@@ -61,7 +61,7 @@ final class MembershipInvariants {
   private final Set<Long> lostIds = new HashSet<>();
   private final Set<Long> formerVoters = new HashSet<>();
   private final Set<String> acknowledged = new TreeSet<>();
-  private final Map<Server, Long> laggedNs = new HashMap<>();
+  private final Map<SimulatedServer, Long> laggedNs = new HashMap<>();
 
   /** The commit index at each tick. */
   private final List<Long> commitIndexes = new ArrayList<>();
@@ -98,7 +98,7 @@ final class MembershipInvariants {
 
   // One data directory per member ID.
 
-  void heard(long memberId, long directory) {
+  void checkSingleDirectory(long memberId, long directory) {
     that(
         heardDirectories.computeIfAbsent(memberId, id -> directory) == directory,
         () -> "R30 member " + memberId + " is heard from a second data directory");
@@ -108,10 +108,10 @@ final class MembershipInvariants {
 
   private void observeContacts() {
     Map<Contact, Long> lasting = new HashMap<>();
-    for (Server empty : network.servers) {
-      for (Server other : network.servers) {
-        Server.Search search = empty.search();
-        Server.Running process = other.process();
+    for (SimulatedServer empty : network.servers) {
+      for (SimulatedServer other : network.servers) {
+        SimulatedServer.Search search = empty.search();
+        SimulatedServer.Running process = other.process();
         if (search != null
             && process != null
             && other.disk.hasData
@@ -146,10 +146,10 @@ final class MembershipInvariants {
    *     members are empty and no member has reached any of them. The run undoes that bootstrap and
    *     continues with the first cluster
    */
-  boolean placed(Server server, Place place) {
+  boolean checkClusterChoice(SimulatedServer server, StartAsMember place) {
     String who = "R31 server " + server.number;
     if (place.clusterId() != clusterId) {
-      checkInListener(place.founding(), who + " joins a second cluster");
+      checkInListener(place.bootstrapping(), who + " joins a second cluster");
       checkInListener(
           place.members().size() == flags.founderCount(),
           who + " founds a cluster without all founders");
@@ -163,11 +163,11 @@ final class MembershipInvariants {
       }
       clusterId = place.clusterId();
     }
-    world.count(place.founding() ? "founder placed" : "newcomer placed");
+    world.count(place.bootstrapping() ? "founder placed" : "newcomer placed");
     return true;
   }
 
-  private boolean anyFounderMustKnow(Place place) {
+  private boolean anyFounderMustKnow(StartAsMember place) {
     long answeredNs = world.nowNs() - ROUND_NS;
     return mustKnowSinceNs.containsKey(place.memberId())
         || place.members().stream()
@@ -175,7 +175,7 @@ final class MembershipInvariants {
   }
 
   /** Records that all disks were lost and the operator is bootstrapping a new cluster. */
-  void startsOver() {
+  void onStartOver() {
     clusterId = 0;
     rewind(0);
   }
@@ -199,7 +199,7 @@ final class MembershipInvariants {
   /**
    * Checks a server that is about to remove all other members and continue from its own Raft log.
    */
-  void recovers(Server server, SegmentLog log) {
+  void onRecovery(SimulatedServer server, SegmentLog log) {
     world.reference.members().voters().stream()
         .filter(id -> id != server.memberId())
         .forEach(this::checkRemoval);
@@ -231,10 +231,10 @@ final class MembershipInvariants {
 
   // Promotions.
 
-  private void observeLag(Server server) {
-    Server.Running process = server.process();
+  private void observeLag(SimulatedServer server) {
+    SimulatedServer.Running process = server.process();
     long due = commitIndexes.get(Math.max(0, commitIndexes.size() - 1 - LAG_TICKS));
-    if (process == null || process.life().raft.view().appliedIndex() < due) {
+    if (process == null || process.incarnation().raft.view().appliedIndex() < due) {
       laggedNs.put(server, world.nowNs());
     }
   }
@@ -242,7 +242,7 @@ final class MembershipInvariants {
   /**
    * Checks that a server kept up before it requested promotion. The bound allows for clock drift.
    */
-  void asksToVote(Server server) {
+  void checkPromotionRequest(SimulatedServer server) {
     world.count("asks to vote");
     checkInListener(
         world.nowNs() - laggedNs.getOrDefault(server, 0L) >= 9 * SECOND,
@@ -259,7 +259,7 @@ final class MembershipInvariants {
     return !acknowledged.isEmpty();
   }
 
-  void checkWrites(Server server, Collection<String> stored) {
+  void checkWrites(SimulatedServer server, Collection<String> stored) {
     Set<String> missing = new TreeSet<>(acknowledged);
     stored.forEach(missing::remove);
     that(missing.isEmpty(), "P5 server " + server.number + " lacks " + missing);

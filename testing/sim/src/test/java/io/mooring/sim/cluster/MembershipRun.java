@@ -10,8 +10,8 @@ import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.machine.cluster.MemberTable;
-import io.mooring.sim.cluster.Server.Disk;
 import io.mooring.sim.cluster.SharedFlags.State;
+import io.mooring.sim.cluster.SimulatedServer.Disk;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,12 +25,12 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * Runs one seed of a cluster whose {@link Server}s use the same flags at every startup. Amid
- * crashes, pauses and partitions, new members join, arbitrary sets of disks are lost, and machines
- * are cloned with or without their data. After a loss of quorum, the operator follows the {@link
- * Runbook}. Out of every four seeds, two set {@code initial-cluster-state} to {@code auto} and one
- * to {@code join}. The fourth uses {@code new}, and loses only one disk, which is put back at the
- * end.
+ * Runs one seed of a cluster whose {@link SimulatedServer}s use the same flags at every startup.
+ * Amid crashes, pauses and partitions, new members join, arbitrary sets of disks are lost, and
+ * machines are cloned with or without their data. After a loss of quorum, the operator follows the
+ * {@link Runbook}. Out of every four seeds, two set {@code initial-cluster-state} to {@code auto}
+ * and one to {@code join}. The fourth uses {@code new}, and loses only one disk, which is put back
+ * at the end.
  *
  * <p>The {@link MembershipInvariants} must hold throughout. Once the faults have ended, every
  * server must be a voting member, even after all of them reboot (P23), and must have every
@@ -57,13 +57,13 @@ public final class MembershipRun {
 
   private static final long STALL_NS = 400 * SECOND;
   private static final long TICK_NS = 200 * MS;
-  private static final int MOST_SERVERS = 5;
+  private static final int MAX_SERVERS = 5;
 
   final World world;
   final SharedFlags flags;
 
   /** The machines whose names resolve, initial members first. */
-  final List<Server> servers = new ArrayList<>();
+  final List<SimulatedServer> servers = new ArrayList<>();
 
   /** The loop for supervisors, faults and calls between servers. */
   final SimLoop loop;
@@ -76,16 +76,16 @@ public final class MembershipRun {
   private final boolean hasDisasters;
 
   /** Machines with an empty disk and the same name and peer URL as a server. */
-  private final List<Server> emptyCopies = new ArrayList<>();
+  private final List<SimulatedServer> emptyCopies = new ArrayList<>();
 
   /** Disk images from which a machine with a different name and address may start. */
   private final List<Disk> fullCopies = new ArrayList<>();
 
-  private final Map<Server, Disk> lostDisks = new LinkedHashMap<>();
+  private final Map<SimulatedServer, Disk> lostDisks = new LinkedHashMap<>();
   private int machineCount;
   private int writeCount;
   private boolean hasStalled;
-  private boolean calm;
+  private boolean faultsEnded;
 
   private MembershipRun(World world) {
     this.world = world;
@@ -98,7 +98,7 @@ public final class MembershipRun {
     this.network = new ServerNetwork(world, loop, servers);
     this.invariants = new MembershipInvariants(world, flags, network);
     this.runbook = new Runbook(this);
-    world.members().forEach(world::bury); // the servers create their own members
+    world.members().forEach(world::delete); // the servers create their own members
     for (int i = 0; i < world.settings.voters(); i++) {
       addServer();
     }
@@ -114,15 +114,16 @@ public final class MembershipRun {
   public static Map<String, Integer> of(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     Settings settings = settings(random);
-    Path root = Run.directory();
+    Path root = SimulationRun.createTempDirectory();
     try (World world = new World(seed, root, random, settings)) {
       try {
-        new MembershipRun(world).all();
+        new MembershipRun(world).execute();
         return world.counts;
       } catch (RuntimeException | AssertionError failed) {
         throw new AssertionError(
             "%s%n%nThe last events of the run:%n%s%n%nMembership seed %s, %s"
-                .formatted(Run.reason(failed), world.trace.tail(), seed, settings),
+                .formatted(
+                    SimulationRun.describeFailure(failed), world.trace.tail(), seed, settings),
             failed);
       }
     } finally {
@@ -130,7 +131,7 @@ public final class MembershipRun {
     }
   }
 
-  private void all() {
+  private void execute() {
     try {
       servers.forEach(server -> server.downUntilNs = random.nextLong(5 * SECOND));
       loop.execute(this::tick);
@@ -145,18 +146,19 @@ public final class MembershipRun {
         world.run(DISASTERS_NS);
       }
       heal();
-      world.await("every server votes", CONVERGE_NS, this::allVote);
+      world.await("every server votes", CONVERGE_NS, this::allAreVoters);
       servers.forEach(server -> server.crash(true));
-      world.await("every server votes after a reboot", CONVERGE_NS, this::allVote);
+      world.await("every server votes after a reboot", CONVERGE_NS, this::allAreVoters);
       servers.forEach(this::checkWrites);
     } finally {
       lostDisks.values().forEach(Disk::close);
     }
   }
 
-  private Server addServer() {
+  private SimulatedServer addServer() {
     machineCount++;
-    Server server = new Server(world, flags, network, invariants, machineCount, machineCount);
+    SimulatedServer server =
+        new SimulatedServer(world, flags, network, invariants, machineCount, machineCount);
     servers.add(server);
     return server;
   }
@@ -164,47 +166,48 @@ public final class MembershipRun {
   // Raft connections.
 
   /** Accepts a Raft message only from a running process whose greeting has been accepted. */
-  private boolean accepts(Network.Link link) {
-    Server from = network.serverOf(link.from());
-    Server to = network.serverOf(link.to());
+  private boolean accepts(SimulatedNetwork.Link link) {
+    SimulatedServer from = network.serverOf(link.from());
+    SimulatedServer to = network.serverOf(link.to());
     if (from == null || to == null || !connect(from, to)) {
       return false;
     }
-    invariants.heard(link.from(), from.disk.ids.getOwn());
+    invariants.checkSingleDirectory(link.from(), from.disk.ids.getOwn());
     return true;
   }
 
-  private boolean connect(Server from, Server to) {
-    return from.process() != null && network.reaches(from, to) && to.greetedBy(from);
+  private boolean connect(SimulatedServer from, SimulatedServer to) {
+    return from.process() != null && network.reaches(from, to) && to.acceptsGreeting(from);
   }
 
   // Periodic work.
 
   private void tick() {
-    for (Server server : machines()) {
-      if (!server.up() && world.nowNs() >= server.downUntilNs) {
+    for (SimulatedServer server : machines()) {
+      if (!server.isUp() && world.nowNs() >= server.downUntilNs) {
         server.start();
       }
-      Server.Running process = server.process();
-      server.disk.hasData |= process != null && process.life().raft.view().appliedIndex() > 0;
+      SimulatedServer.Running process = server.process();
+      server.disk.hasData |=
+          process != null && process.incarnation().raft.view().appliedIndex() > 0;
       pingOthers(server);
     }
     invariants.tick();
-    if (!calm && !world.members().isEmpty()) {
+    if (!faultsEnded && !world.members().isEmpty()) {
       write(world.anyMember(), "key-" + writeCount++);
     }
     loop.timer(TICK_NS, this::tick);
   }
 
-  private List<Server> machines() {
+  private List<SimulatedServer> machines() {
     return Stream.concat(servers.stream(), emptyCopies.stream()).toList();
   }
 
-  private void pingOthers(Server server) {
-    Server.Running process = server.process();
-    for (Server other : servers) {
+  private void pingOthers(SimulatedServer server) {
+    SimulatedServer.Running process = server.process();
+    for (SimulatedServer other : servers) {
       if (process != null && !other.equals(server)) {
-        MemberTable members = process.life().raft.view().members();
+        MemberTable members = process.incarnation().raft.view().members();
         if (members.voters().isEmpty() || members.usesPeerUrl(List.of(other.url), 0)) {
           connect(server, other);
         }
@@ -212,11 +215,11 @@ public final class MembershipRun {
     }
   }
 
-  private void write(Member through, String key) {
+  private void write(SimulatedMember through, String key) {
     PutRequest request = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
     world.transport.call(
         through,
-        (life, context) -> life.kv.put(context, request),
+        (incarnation, context) -> incarnation.kv.put(context, request),
         PutResponse.parser(),
         answer -> {
           if (answer.ok()) {
@@ -231,14 +234,14 @@ public final class MembershipRun {
     loop.timer(
         random.nextLong(5 * SECOND),
         () -> {
-          if (!calm) {
+          if (!faultsEnded) {
             fault(servers.get(random.nextInt(servers.size())));
             faultLater();
           }
         });
   }
 
-  private void fault(Server victim) {
+  private void fault(SimulatedServer victim) {
     switch (random.nextInt(15)) {
       case 0, 1 -> crash(victim, random.nextBoolean());
       case 2 -> {
@@ -256,7 +259,7 @@ public final class MembershipRun {
       case 4 -> slowDown(victim);
       case 5, 6 -> learner().ifPresent(this::slowDown);
       case 7 -> {
-        if (flags.state() != State.NEW && servers.size() < MOST_SERVERS) {
+        if (flags.state() != State.NEW && servers.size() < MAX_SERVERS) {
           world.count("newcomer started");
           addServer();
         }
@@ -269,26 +272,28 @@ public final class MembershipRun {
     }
   }
 
-  private void crash(Server victim, boolean powerLoss) {
+  private void crash(SimulatedServer victim, boolean powerLoss) {
     victim.crash(powerLoss);
     keepDown(victim, random.nextLong(6 * SECOND));
     startFullCopies(victim);
   }
 
-  private void keepDown(Server server, long forNs) {
+  private void keepDown(SimulatedServer server, long forNs) {
     server.downUntilNs = Math.max(server.downUntilNs, world.nowNs() + forNs);
   }
 
-  private Optional<Server> learner() {
+  private Optional<SimulatedServer> learner() {
     return servers.stream().filter(server -> server.disk.joining).findFirst();
   }
 
   /** Pauses the member's apply loop, while it continues to write its Raft log. */
-  private void slowDown(Server victim) {
-    Server.Running process = victim.process();
+  private void slowDown(SimulatedServer victim) {
+    SimulatedServer.Running process = victim.process();
     if (process != null) {
       world.fault("slow server");
-      process.life().pause(process.life().applyLoop, random.nextLong(2 * SECOND, 10 * SECOND));
+      process
+          .incarnation()
+          .pause(process.incarnation().applyLoop, random.nextLong(2 * SECOND, 10 * SECOND));
     }
   }
 
@@ -296,7 +301,7 @@ public final class MembershipRun {
    * Keeps a learner down for longer than the leader waits for it, even after the other faults have
    * ended.
    */
-  private void stall(Server learner) {
+  private void stall(SimulatedServer learner) {
     // A stalled learner blocks all other joins, so stall it late, and never in a run that needs
     // those joins for a disaster.
     if (!hasStalled && !hasDisasters && world.nowNs() > FAULTS_NS * 3 / 4) {
@@ -310,11 +315,11 @@ public final class MembershipRun {
   // Copies.
 
   /** Starts an empty clone of a server. The name still resolves to the original. */
-  private void startEmptyCopy(Server original) {
+  private void startEmptyCopy(SimulatedServer original) {
     if (flags.state() != State.NEW && original.disk.hasData && emptyCopies.size() < 2) {
       world.fault("empty copy started");
       emptyCopies.add(
-          new Server(world, flags, network, invariants, ++machineCount, original.number));
+          new SimulatedServer(world, flags, network, invariants, ++machineCount, original.number));
     }
   }
 
@@ -322,9 +327,9 @@ public final class MembershipRun {
    * Takes a disk image, unless the cluster has only one voter. A copy of the only member is a
    * separate cluster, and would not be rejected.
    */
-  private void copyDisk(Server original) {
-    Server.Running process = original.process();
-    if (process != null && process.life().raft.view().members().voters().size() > 1) {
+  private void copyDisk(SimulatedServer original) {
+    SimulatedServer.Running process = original.process();
+    if (process != null && process.incarnation().raft.view().members().voters().size() > 1) {
       fullCopies.add(original.disk.copy(world));
     }
   }
@@ -333,18 +338,19 @@ public final class MembershipRun {
    * Tries to start a clone from a disk image of a server that has just crashed. While the original
    * is connected, the others would reject its clone anyway.
    */
-  private void startFullCopies(Server original) {
-    Member member = original.disk.member;
+  private void startFullCopies(SimulatedServer original) {
+    SimulatedMember member = original.disk.member;
     for (Disk image : fullCopies) {
       if (member != null && image.member != null && image.member.id == member.id) {
         world.fault("full copy started");
         machineCount++;
-        Server clone = new Server(world, flags, network, invariants, machineCount, machineCount);
+        SimulatedServer clone =
+            new SimulatedServer(world, flags, network, invariants, machineCount, machineCount);
         clone.disk = image;
         if (!clone.refusesItsDisk()) {
-          image.member.answerFor(member);
+          image.member.inheritPromisesOf(member);
           original.swapDisk(original.emptyDisk()).close();
-          world.putIn(image.member);
+          world.attach(image.member);
           servers.add(clone);
           clone.start();
           return;
@@ -366,7 +372,7 @@ public final class MembershipRun {
    * Replaces a server's disk with an empty one. A member with an empty disk rejects {@code
    * force-new-cluster}, so the operator also removes that flag.
    */
-  void loseDisk(Server victim) {
+  void loseDisk(SimulatedServer victim) {
     world.trace.note("server %s loses its disk", victim.number);
     invariants.diskLost(victim.memberId());
     Disk former = lostDisks.put(victim, victim.swapDisk(victim.emptyDisk()));
@@ -378,7 +384,7 @@ public final class MembershipRun {
   }
 
   /** Empties a server's disk if the cluster can continue without it. */
-  private void emptyDisk(Server victim) {
+  private void emptyDisk(SimulatedServer victim) {
     if (flags.state() == State.NEW
         ? !mayLoseFixedId(victim)
         : !keepsMajorityWithout(List.of(victim))) {
@@ -387,7 +393,7 @@ public final class MembershipRun {
     world.fault("disk emptied");
     loseDisk(victim);
     if (random.nextBoolean()) { // a power failure, after which the emptied member starts first
-      for (Server server : servers) {
+      for (SimulatedServer server : servers) {
         if (!server.equals(victim)) {
           server.crash(true);
           keepDown(server, random.nextLong(4 * SECOND, 8 * SECOND));
@@ -401,17 +407,17 @@ public final class MembershipRun {
    * at a time.
    */
   private void disaster() {
-    if (calm) {
+    if (faultsEnded) {
       return;
     }
     loop.timer(random.nextLong(20 * SECOND, 60 * SECOND), this::disaster);
     if (runbook.isRecovering() || !invariants.anyAcknowledged()) {
       return;
     }
-    List<Server> newcomers = servers.subList(flags.founderCount(), servers.size());
+    List<SimulatedServer> newcomers = servers.subList(flags.founderCount(), servers.size());
     boolean ofFounders =
         newcomers.stream().anyMatch(it -> it.disk.hasData) && random.nextInt(4) > 0;
-    List<Server> victims =
+    List<SimulatedServer> victims =
         servers.stream()
             .filter(
                 server ->
@@ -426,7 +432,7 @@ public final class MembershipRun {
     if (!victims.isEmpty() && !keepsMajorityWithout(victims)) {
       runbook.recoverLater();
     }
-    for (Server victim : victims) {
+    for (SimulatedServer victim : victims) {
       loseDisk(victim);
       keepDown(victim, random.nextLong(random.nextBoolean() ? 5 * SECOND : 25 * SECOND));
     }
@@ -436,7 +442,7 @@ public final class MembershipRun {
    * Whether a majority of the voters would keep their disks. This must also hold for the older
    * membership that a lagging member sees, and after any promotion in progress.
    */
-  private boolean keepsMajorityWithout(List<Server> victims) {
+  private boolean keepsMajorityWithout(List<SimulatedServer> victims) {
     if (runbook.isRecovering()) {
       return false;
     }
@@ -446,10 +452,10 @@ public final class MembershipRun {
       return !invariants.anyDiskLost() && victims.size() == 1 && victims.get(0).disk.member == null;
     }
     long oldest = Long.MAX_VALUE;
-    for (Server server : servers) {
-      Server.Running process = server.process();
+    for (SimulatedServer server : servers) {
+      SimulatedServer.Running process = server.process();
       if (process != null && !victims.contains(server)) {
-        oldest = Math.min(oldest, process.life().log.commitIndex());
+        oldest = Math.min(oldest, process.incarnation().log.commitIndex());
       } else if (server.disk.member != null && !victims.contains(server)) {
         oldest = 0;
       }
@@ -466,7 +472,7 @@ public final class MembershipRun {
     return last > 0;
   }
 
-  private boolean isLost(long id, List<Server> victims) {
+  private boolean isLost(long id, List<SimulatedServer> victims) {
     return servers.stream()
         .noneMatch(server -> server.memberId() == id && !victims.contains(server));
   }
@@ -475,7 +481,7 @@ public final class MembershipRun {
    * Whether a disk may be lost while member IDs are fixed. Only members that have heard from the
    * victim can detect the loss, so all of them must have.
    */
-  private boolean mayLoseFixedId(Server victim) {
+  private boolean mayLoseFixedId(SimulatedServer victim) {
     return lostDisks.isEmpty()
         && servers.stream().allMatch(server -> server.disk.ids.containsServed(victim.number));
   }
@@ -484,9 +490,9 @@ public final class MembershipRun {
 
   /** Ends the faults. The empty clones keep running and querying the cluster. */
   private void heal() {
-    calm = true;
+    faultsEnded = true;
     network.calm();
-    world.injector.calm();
+    world.injector.stopNewFaults();
     world.await("the operator recovers the cluster", CONVERGE_NS, () -> !runbook.isRecovering());
     if (flags.state() == State.NEW) {
       lostDisks.forEach((server, disk) -> server.swapDisk(disk).close());
@@ -495,20 +501,20 @@ public final class MembershipRun {
     }
   }
 
-  private boolean allVote() {
+  private boolean allAreVoters() {
     List<Long> voters = world.reference.members().voters();
     return voters.size() == servers.size()
         && servers.stream()
-            .map(Server::process)
+            .map(SimulatedServer::process)
             .allMatch(
                 process ->
                     process != null
-                        && process.life().serving
-                        && process.life().raft.view().members().voters().equals(voters)
-                        && voters.contains(process.life().member.id));
+                        && process.incarnation().serving
+                        && process.incarnation().raft.view().members().voters().equals(voters)
+                        && voters.contains(process.incarnation().member.id));
   }
 
-  private void checkWrites(Server server) {
+  private void checkWrites(SimulatedServer server) {
     RangeRequest all =
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("key-"))
@@ -519,7 +525,7 @@ public final class MembershipRun {
       that(attempt < 20, "P23 server " + server.number + " answers no read");
       world.transport.call(
           Objects.requireNonNull(server.disk.member),
-          (life, context) -> life.kv.range(context, all),
+          (incarnation, context) -> incarnation.kv.range(context, all),
           RangeResponse.parser(),
           answer -> {
             if (answer.ok()) {

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.internalpb.Command;
-import io.mooring.sim.Calls;
+import io.mooring.sim.WorkloadRequests;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -43,9 +43,9 @@ class RunEndTest {
           putWithoutClient("r/second");
         });
 
-    Run.Result result = new Run(world).finish();
+    SimulationRun.Result result = new SimulationRun(world).finish();
 
-    assertThat(result.report().count("watch events")).isEqualTo(2L * world.followers.size());
+    assertThat(result.report().count("watch events")).isEqualTo(2L * world.watchers.size());
   }
 
   @Test
@@ -58,7 +58,7 @@ class RunEndTest {
           putWithoutClient("r/unseen");
         });
 
-    assertThatThrownBy(new Run(world)::finish)
+    assertThatThrownBy(new SimulationRun(world)::finish)
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("P11 follower 0: nothing from revision 2 on, the log goes to 2");
   }
@@ -69,33 +69,36 @@ class RunEndTest {
     begin(Settings.Guard.PREFIXES);
     afterClientsStop(-100 * MS, () -> processes().forEach(life -> life.hangEngine(1_500 * MS)));
 
-    Run.Result result = new Run(world).finish();
+    SimulationRun.Result result = new SimulationRun(world).finish();
 
-    assertThat(result.report().count("ended leases")).isEqualTo(Registry.INSTANCES);
+    assertThat(result.report().count("ended leases")).isEqualTo(SimulatedInstances.INSTANCES);
   }
 
   /** Starts a cluster without faults, whose only clients are the watchers. */
   private void begin(Settings.Guard guard) {
-    world = new World(1, root, new SplittableRandom(1), Settings.calm(guard));
+    world = new World(1, root, new SplittableRandom(1), Settings.withoutFaults(guard));
     world.members().forEach(world::start);
     world.await("a leader", 10 * SECOND, () -> world.leader() != null);
-    world.followers.forEach(WatchingClient::start);
+    world.watchers.forEach(WatchingClient::start);
     world.run(5 * SECOND); // every watcher opens its stream
   }
 
-  /** Schedules a task relative to the moment at which {@link Run#finish} stops the clients. */
+  /**
+   * Schedules a task relative to the moment at which {@link SimulationRun#finish} stops the
+   * clients.
+   */
   private void afterClientsStop(long offsetNs, Runnable task) {
-    world.transport.loop.timer(Run.CALM_LOAD_NS + offsetNs, task);
+    world.transport.loop.timer(SimulationRun.FAULT_FREE_WORKLOAD_NS + offsetNs, task);
   }
 
   private List<Incarnation> processes() {
-    return world.members().stream().map(member -> requireNonNull(member.life())).toList();
+    return world.members().stream().map(member -> requireNonNull(member.incarnation())).toList();
   }
 
   /** Proposes a put for which no client waits, like that of a call which has timed out. */
   private void putWithoutClient(String key) {
-    Incarnation leader = requireNonNull(requireNonNull(world.leader()).life());
-    Command put = Command.newBuilder().setPut(Calls.put(key, "value", false)).build();
+    Incarnation leader = requireNonNull(requireNonNull(world.leader()).incarnation());
+    Command put = Command.newBuilder().setPut(WorkloadRequests.put(key, "value", false)).build();
     leader.peerLoop.execute(
         () -> {
           var ignored = leader.raft.propose(leader.peerLoop, put, Long.MAX_VALUE);

@@ -16,7 +16,7 @@ final class Runbook {
    * Longer than a cluster search round, so that no response from the stopped members is still in
    * use.
    */
-  private static final long LEAST_STOP_NS = 3 * SECOND;
+  private static final long MIN_DOWNTIME_NS = 3 * SECOND;
 
   private final MembershipRun run;
   private final World world;
@@ -59,7 +59,7 @@ final class Runbook {
   /** Stops the surviving members. Half of the time, it also restarts the empty servers. */
   private void stopSurvivors() {
     boolean restartsEmpty = random.nextBoolean();
-    for (Server server : run.servers) {
+    for (SimulatedServer server : run.servers) {
       if (server.disk.member == null && restartsEmpty) {
         server.crash(false);
         server.downUntilNs = 0;
@@ -68,19 +68,20 @@ final class Runbook {
         server.downUntilNs = Long.MAX_VALUE;
       }
     }
-    run.loop.timer(LEAST_STOP_NS + random.nextLong(8 * SECOND), this::recover);
+    run.loop.timer(MIN_DOWNTIME_NS + random.nextLong(8 * SECOND), this::recover);
   }
 
   /** Recovers from a random survivor, even one that lags or is a learner. */
   private void recover() {
     recovering = false;
-    List<Server> survivors = run.servers.stream().filter(server -> server.disk.hasData).toList();
+    List<SimulatedServer> survivors =
+        run.servers.stream().filter(server -> server.disk.hasData).toList();
     if (survivors.isEmpty()) {
       startOver();
       return;
     }
-    Server chosen = survivors.get(random.nextInt(survivors.size()));
-    for (Server server : run.servers) {
+    SimulatedServer chosen = survivors.get(random.nextInt(survivors.size()));
+    for (SimulatedServer server : run.servers) {
       if (server.disk.member != null && !server.equals(chosen)) {
         startEmpty(server);
       }
@@ -103,10 +104,10 @@ final class Runbook {
     world.count("started over");
     run.removeCopies();
     run.servers.forEach(this::startEmpty);
-    run.invariants.startsOver();
+    run.invariants.onStartOver();
   }
 
-  private void startEmpty(Server server) {
+  private void startEmpty(SimulatedServer server) {
     run.loseDisk(server);
     server.downUntilNs = world.nowNs() + SECOND + random.nextLong(5 * SECOND);
   }

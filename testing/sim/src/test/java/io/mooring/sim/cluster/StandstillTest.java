@@ -54,16 +54,16 @@ class StandstillTest {
     world.close();
   }
 
-  private Member leaderNow() {
+  private SimulatedMember leaderNow() {
     return java.util.Objects.requireNonNull(world.leader(), "no leader");
   }
 
-  private static Incarnation life(Member member) {
-    return java.util.Objects.requireNonNull(member.life());
+  private static Incarnation life(SimulatedMember member) {
+    return java.util.Objects.requireNonNull(member.incarnation());
   }
 
   /** Writes through a member again and again, one request at a time. */
-  private void write(Member through) {
+  private void write(SimulatedMember through) {
     PutRequest request =
         PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("key"))
@@ -79,7 +79,7 @@ class StandstillTest {
         });
   }
 
-  private void grant(Member through) {
+  private void grant(SimulatedMember through) {
     LeaseGrantRequest request =
         LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(TTL_SECONDS).build();
     boolean[] granted = {false};
@@ -98,8 +98,8 @@ class StandstillTest {
    * leader.
    */
   private void renew() {
-    for (Member member : world.members()) {
-      world.transport.<long[]>ask(
+    for (SimulatedMember member : world.members()) {
+      world.transport.<long[]>send(
           member,
           (life, context) ->
               renews && life.raft.status().leaderId() == member.id
@@ -113,9 +113,9 @@ class StandstillTest {
   @Test
   @Covers({"F17", "P18", "R16", "R23"})
   void aLeaderWhoseDiskHangsIsReplacedInTime() {
-    begin(Settings.calm());
-    Member old = leaderNow();
-    Member follower = world.members().get(old.id == 1 ? 1 : 0);
+    begin(Settings.withoutFaults());
+    SimulatedMember old = leaderNow();
+    SimulatedMember follower = world.members().get(old.id == 1 ? 1 : 0);
     grant(follower);
     write(follower);
     world.run(ELECTION_TIMEOUT_NS);
@@ -151,8 +151,8 @@ class StandstillTest {
   @Covers({"O10", "P18"})
   @Tag("gate")
   void renewalsAreAnsweredWhileTheLeadersMachineIsBusy() {
-    begin(Settings.calm());
-    Member leader = leaderNow();
+    begin(Settings.withoutFaults());
+    SimulatedMember leader = leaderNow();
     grant(leader);
     world.run(ELECTION_TIMEOUT_NS);
     life(leader).pause(life(leader).applyLoop, 20 * Settings.SECOND);
@@ -168,8 +168,8 @@ class StandstillTest {
   @Test
   @Covers("P20")
   void aBusyLeaderDoesNotRenewALeaseThatAFollowerHasRevoked() {
-    begin(Settings.calm());
-    Member leader = leaderNow();
+    begin(Settings.withoutFaults());
+    SimulatedMember leader = leaderNow();
     grant(leader);
     world.run(ELECTION_TIMEOUT_NS);
     life(leader).pause(life(leader).applyLoop, 5 * Settings.SECOND);
@@ -190,11 +190,11 @@ class StandstillTest {
   @Test
   @Covers({"F17", "R16"})
   void aLeaderWithASlowDiskStaysLeader() {
-    begin(Settings.calm());
-    Member leader = leaderNow();
+    begin(Settings.withoutFaults());
+    SimulatedMember leader = leaderNow();
     life(leader).slowDisk(300 * Settings.MS);
     write(leader);
-    for (Member other : world.members()) {
+    for (SimulatedMember other : world.members()) {
       write(other);
     }
     int timeouts = Volume.of(6, 30);
@@ -207,10 +207,11 @@ class StandstillTest {
   @Test
   @Covers({"R3", "R24"})
   void aMemberThatLoadsASnapshotStillVotes() {
-    begin(Settings.calm(1_000));
-    Member old = leaderNow();
-    List<Member> others = world.members().stream().filter(member -> member != old).toList();
-    Member away = others.get(0);
+    begin(Settings.withoutFaults(1_000));
+    SimulatedMember old = leaderNow();
+    List<SimulatedMember> others =
+        world.members().stream().filter(member -> member != old).toList();
+    SimulatedMember away = others.get(0);
     world.crash(away, false);
     write(old);
     world.run(5 * ELECTION_TIMEOUT_NS); // writes more than members keep of their logs in memory

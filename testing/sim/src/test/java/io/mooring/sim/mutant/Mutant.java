@@ -1,6 +1,6 @@
 package io.mooring.sim.mutant;
 
-import io.mooring.sim.cluster.DamageRun;
+import io.mooring.sim.cluster.CorruptionRun;
 import io.mooring.sim.cluster.MembershipRun;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +38,7 @@ enum Mutant {
       "confirm(read, readIndex());",
       """
       confirm(read, readIndex());
-      reads.acknowledged(request.from(), reads.begin(readIndex(), true));
+      reads.acknowledged(request.from(), reads.beginRound(readIndex(), true));
       """),
   READ_BEFORE_FIRST_COMMIT(
       "a new leader answers reads before it has committed an entry of its term",
@@ -62,13 +62,13 @@ enum Mutant {
       "a member that lags admits a delete by the keys that it has",
       "M16",
       "admission.Admission",
-      "return currentView(loop, deadlineNs, LEADER_CHANGES).compose(this::judge);",
-      "return judge(consensus.view());"),
+      "return linearizableView(loop, deadlineNs, MAX_LEADER_CHANGES).compose(this::checkLimits);",
+      "return checkLimits(consensus.view());"),
   LAG_LIMIT_IGNORED(
       "a leader appends a delete that was checked against a view that is missing too much",
       "M16",
       "raft.core.Leader",
-      "return Refusal.STALE;",
+      "return Rejection.STALE;",
       ""),
   LAG_LIMIT_SENT_DURING_UPGRADE(
       "a follower relies on a lag limit that its leader of the previous release ignores",
@@ -101,8 +101,8 @@ enum Mutant {
       "a leader counts its own entries before they are durable",
       "R10",
       "raft.core.Leader",
-      "own.persistedHere(log.persistedIndex())",
-      "own.persistedHere(log.lastIndex())"),
+      "own.persistedLocally(log.persistedIndex())",
+      "own.persistedLocally(log.lastIndex())"),
   COMMIT_OF_OLD_TERM(
       "a leader commits an entry of an older term by counting",
       "R10",
@@ -116,8 +116,8 @@ enum Mutant {
       "a follower acknowledges entries before they are durable",
       "R11",
       "raft.core.Follower",
-      "long durable = Math.min(agreedIndex, log.persistedIndex());",
-      "long durable = agreedIndex;"),
+      "long durable = Math.min(matchIndex, log.persistedIndex());",
+      "long durable = matchIndex;"),
   HALF_QUORUM(
       "half of an even number of voters decide",
       "R1|R7|R10|R34",
@@ -146,7 +146,7 @@ enum Mutant {
       "a follower commits entries that it has not compared with the leader's",
       "R7|R8|R9",
       "raft.core.Follower",
-      "Math.min(append.commitIndex(), agreedIndex)",
+      "Math.min(append.commitIndex(), matchIndex)",
       "Math.min(append.commitIndex(), log.lastIndex())"),
 
   // Announcements.
@@ -173,7 +173,7 @@ enum Mutant {
       "a leader announces an index while a membership change is pending",
       "R34",
       "raft.core.Leader",
-      "&& !changeIsPending()",
+      "&& !isConfigChangePending()",
       ""),
   ANNOUNCED_BEFORE_SYNC(
       "a leader announces entries that are not durable on its disk",
@@ -198,15 +198,15 @@ enum Mutant {
       "R34",
       "raft.core.Follower",
       "raft.commit(Math.min(announcedIndex, durable));",
-      "raft.commit(Math.min(announcedIndex, agreedIndex));"),
+      "raft.commit(Math.min(announcedIndex, matchIndex));"),
   ANNOUNCEMENT_COMMITTED_WITHOUT_COMPARING(
       "a follower commits its own entries up to an announced index, although they may not match",
       "R34|R7|R8|R9",
       "raft.core.Follower",
-      "boolean held = log.holds(previous);",
+      "boolean hasPrevious = log.contains(previous);",
       """
       raft.commit(Math.min(append.announcedIndex(), log.persistedIndex()));
-      boolean held = log.holds(previous);
+      boolean hasPrevious = log.contains(previous);
       """),
   ANNOUNCEMENT_OUTLIVES_TERM(
       "a follower keeps an announced index when its term changes",
@@ -233,8 +233,8 @@ enum Mutant {
       "a round of heartbeats confirms reads at the commit index, below an announced index",
       "R13|P1|P3",
       "raft.core.Leader",
-      "reads.begin(readIndex(),",
-      "reads.begin(log.committedIndex(),"),
+      "reads.beginRound(readIndex(),",
+      "reads.beginRound(log.committedIndex(),"),
   UNAPPLIED_IGNORES_ANNOUNCEMENT(
       "a leader's unapplied entries omit those that it has only announced",
       "R34|P20|L6",
@@ -303,14 +303,14 @@ enum Mutant {
   LOG_CUT_EARLY(
       "the log is cut at what the engine has applied, not at what it holds durably",
       "applied only",
-      "raft.Truncation",
+      "raft.LogTruncation",
       "Math.min(fallbackIndex, core.appliedIndex())",
       "core.appliedIndex()"),
   TORN_TAIL_ACCEPTED(
       "a start accepts a record of which a crash has left only the header",
       "R5|R8",
       "log.SegmentScanner",
-      "if (!records.follows(window.buffer(), at, chain)) {",
+      "if (!records.matchesChain(window.buffer(), at, chain)) {",
       "if (false) {"),
   ROT_TAKEN_FOR_TORN_TAIL(
       "a start cuts the log at a flipped bit, as if a crash had torn it there",
@@ -393,7 +393,7 @@ enum Mutant {
   PARTIAL_TRANSACTION(
       "a transaction carries out only its first put",
       "P6",
-      "machine.mvcc.Transaction",
+      "machine.mvcc.TxnExecutor",
       "-> put(op.getRequestPut());",
       "-> writer().changed() ? ResponseOp.getDefaultInstance() : put(op.getRequestPut());"),
   UNORDERED_APPLY(
@@ -441,7 +441,7 @@ enum Mutant {
   REVISION_SPLIT(
       "a revision is split for a client that did not ask for fragments",
       "P12",
-      "watch.Outbox",
+      "watch.SessionOutbox",
       "writeFragments(watcher, headerRevision);",
       """
         writeFragments(watcher, headerRevision);
@@ -466,7 +466,7 @@ enum Mutant {
       "machine.Machine",
       """
       if (term != request.getTerm()) {
-        return Outcome.refused(revision, EtcdError.LEADER_CHANGED);
+        return Outcome.rejected(revision, EtcdError.LEADER_CHANGED);
       """,
       """
       if (term != request.getTerm()) {
@@ -522,32 +522,32 @@ enum Mutant {
       "lease.LeaseExpiry",
       "return tryServeUnaffected(request, grantedOrRevoked(confirmation.unapplied));",
       """
-      lessor.proven(request.requestedNs);
+      lessor.onLeadershipConfirmed(request.requestedNs);
       return tryServeUnaffected(request, grantedOrRevoked(confirmation.unapplied));
       """),
   LOCK_HELD(
       "the expiry guard holds the lease of a lock",
       "L11",
-      "outage.HoldPolicy",
+      "outage.DeferralPolicy",
       "if (overdue.kind == Kind.LOCK) {",
       "if (overdue.ttlNs < 0) {"),
   HOLD_WITHOUT_BOUND(
       "the expiry guard holds a short lease as long as a long one",
       "L11",
-      "outage.HoldPolicy",
-      "HOLD_TTLS * Math.min(overdue.ttlNs, MAX_HOLD_NS / HOLD_TTLS)",
-      "MAX_HOLD_NS"),
+      "outage.DeferralPolicy",
+      "DEFERRAL_TTLS * Math.min(overdue.ttlNs, MAX_DEFERRAL_NS / DEFERRAL_TTLS)",
+      "MAX_DEFERRAL_NS"),
   INHERITED_LEASE_HELD(
       "a new leader takes all leases for regularly renewed ones",
       "L11",
       "lease.Lessor",
-      "queue.set(slot, CHECKPOINTED, lease.remainingSeconds() > 0);",
+      "queue.setFlag(slot, CHECKPOINTED, lease.remainingSeconds() > 0);",
       """
-      queue.set(slot, CHECKPOINTED, lease.remainingSeconds() > 0);
+      queue.setFlag(slot, CHECKPOINTED, lease.remainingSeconds() > 0);
       if (extraNs > 0) {
-        late.renewing(slot, clock.nowNs() - seconds(lease.ttlSeconds()));
-        queue.set(slot, RENEWED, true);
-        late.renewing(slot, clock.nowNs());
+        guard.onRenewal(slot, clock.nowNs() - secondsToNanos(lease.ttlSeconds()));
+        queue.setFlag(slot, RENEWED, true);
+        guard.onRenewal(slot, clock.nowNs());
         extraNs = 0;
       }
       """),
@@ -555,8 +555,8 @@ enum Mutant {
       "a renewal takes its deadline from the wall clock",
       "P18|L11|leases end",
       "lease.Lessor",
-      "long deadlineNs = nowNs + seconds(ttlSeconds);",
-      "long deadlineNs = System.currentTimeMillis() * 1_000_000 + seconds(ttlSeconds);"),
+      "long deadlineNs = nowNs + secondsToNanos(ttlSeconds);",
+      "long deadlineNs = System.currentTimeMillis() * 1_000_000 + secondsToNanos(ttlSeconds);"),
 
   // Members that come and go, which a MembershipRun finds.
 
@@ -569,25 +569,25 @@ enum Mutant {
   SILENCE_MEANS_NEW(
       "a cluster is founded without the founders that do not answer",
       "R31",
-      "membership.NewcomerDecision",
+      "membership.JoinDecision",
       "if (!missing.isEmpty()) {",
-      "if (!missing.isEmpty() && findings.answers.size() > 1) {"),
+      "if (!missing.isEmpty() && findings.responses.size() > 1) {"),
   DEAD_VOTER_STAYS(
       "the leader adds a successor, and leaves the dead voter in place",
       "R32|every server votes",
       "membership.LeaderDecision",
       "return remove(predecessors.get(0), \"a new member with no data is using its peer URL\");",
-      "return add(newcomer, learnerCount + 1);"),
+      "return add(joiningMember, learnerCount + 1);"),
   ABSENT_VOTER_REMOVED(
       "the leader removes a voter that is not connected, to let a newcomer in",
       "R32",
       "membership.LeaderDecision",
-      "Member absent = absentVoter(facts);",
-      "Member absent = absentVoter(facts); if (absent != null) return remove(absent, \"\");"),
+      "Member absent = disconnectedVoter(facts);",
+      "Member absent = disconnectedVoter(facts); if (absent != null) return remove(absent, \"\");"),
   PROMOTION_WHILE_LAGGING(
       "the time in which a newcomer lags counts as keeping up",
       "R33",
-      "membership.Promotion",
+      "membership.LearnerPromotion",
       "if (nowNs - caughtUpNs > MAX_LAG_TIMEOUTS * electionTimeoutNs) {",
       "if (nowNs == caughtUpNs) {"),
   RECOVERED_MEMBER_SILENT(
@@ -600,7 +600,7 @@ enum Mutant {
       "an empty member forgets at a restart that it has met the cluster",
       "R31",
       "membership.ClusterSearch",
-      "remember.accept(now);",
+      "persistKnown.accept(now);",
       ""),
   MET_CLUSTER_UNTOLD(
       "an empty member that has met the cluster helps another to found a new one",
@@ -614,14 +614,14 @@ enum Mutant {
   FOUNDING_WITHOUT_INIT(
       "members with join found a cluster by themselves",
       "R31",
-      "membership.NewcomerDecision",
+      "membership.JoinDecision",
       "self.needsInit() && !findings.initRequested;",
       "false;"),
   REPLACEMENT_UNVERIFIED(
       "the leader believes a newcomer that says it has a member's peer URL",
       "R32",
       "membership.LeaderDecision",
-      "if (!answersAt(urls, newcomer, probed)) {",
+      "if (!respondsAt(urls, joiningMember, probed)) {",
       "if (urls.isEmpty()) {"),
   FORCE_AT_EACH_START(
       "force-new-cluster acts as long as it stays in the settings",
@@ -633,8 +633,8 @@ enum Mutant {
       "a copy of a disk starts under another name and address while its original is down",
       "R2|R3|R11",
       "membership.CopyDecision",
-      "return refusedAsCopy ||",
-      "return refusedAsCopy &&"),
+      "return rejectedAsCopy ||",
+      "return rejectedAsCopy &&"),
 
   // Damage and repair.
   MINORITY_OUTVOTES(
@@ -668,7 +668,7 @@ enum Mutant {
   /** The class of the runs in which the bug shows; null for those of {@code mooring sim}. */
   @Nullable Class<?> scenario() {
     if (compareTo(MINORITY_OUTVOTES) >= 0) {
-      return DamageRun.class;
+      return CorruptionRun.class;
     }
     return compareTo(ANY_DIRECTORY) >= 0 ? MembershipRun.class : null;
   }

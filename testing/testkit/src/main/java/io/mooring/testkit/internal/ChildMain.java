@@ -20,7 +20,7 @@ public final class ChildMain {
    * @param arguments the path of the server jar
    */
   public static void main(String[] arguments) throws IOException {
-    Server server = new IsolatedServer(Path.of(arguments[0]));
+    DriverHost server = new IsolatedServer(Path.of(arguments[0]));
     ChildProtocol parent = new ChildProtocol(System.in, System.out, line -> {});
     // Exit explicitly, because the members' threads would keep the JVM alive.
     Thread.currentThread()
@@ -35,7 +35,7 @@ public final class ChildMain {
     System.exit(0);
   }
 
-  private static List<String> reply(Server server, Iterator<String> call) {
+  private static List<String> reply(DriverHost server, Iterator<String> call) {
     String name = call.next();
     Method method =
         Arrays.stream(ClusterControl.class.getMethods())
@@ -43,14 +43,14 @@ public final class ChildMain {
             .findFirst()
             .orElseThrow();
     try {
-      Object result = server.call(method, Words.read(method.getGenericParameterTypes(), call));
+      Object result = server.call(method, WordCodec.read(method.getGenericParameterTypes(), call));
       List<String> reply = new ArrayList<>(List.of(ChildProtocol.RETURNED));
       if (result != null) {
-        Words.write(result, reply);
+        WordCodec.write(result, reply);
       }
       return reply;
     } catch (IllegalArgumentException e) {
-      return List.of(ChildProtocol.REFUSED, String.valueOf(e.getMessage()));
+      return List.of(ChildProtocol.REJECTED, String.valueOf(e.getMessage()));
     } catch (IllegalStateException e) {
       return List.of(ChildProtocol.FAILED, String.valueOf(e.getMessage()));
     }

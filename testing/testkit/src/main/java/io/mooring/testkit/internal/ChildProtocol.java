@@ -19,17 +19,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The protocol between a test and its child JVM, over the child's standard input and output. The
  * JVM itself may also print there, so each message is a line that starts with a marker, followed by
- * URL-encoded {@link Words}.
+ * URL-encoded {@link WordCodec}.
  *
  * <p>A call consists of a {@code ClusterControl} method name and its arguments. The response is
- * {@link #RETURNED} and the result, or {@link #REFUSED} or {@link #FAILED} and an error message.
+ * {@link #RETURNED} and the result, or {@link #REJECTED} or {@link #FAILED} and an error message.
  */
 final class ChildProtocol {
 
   static final String RETURNED = "returned";
 
   /** Represents an {@link IllegalArgumentException}. */
-  static final String REFUSED = "refused";
+  static final String REJECTED = "refused";
 
   /** Represents an {@link IllegalStateException}. */
   static final String FAILED = "failed";

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a cluster's driver, and therefore all its members, in a child JVM. See {@link ChildMain}.
  */
-final class ChildServer implements Server {
+final class ChildServer implements DriverHost {
 
   /**
    * Startup time matters more than peak performance. The user's options come later and take
@@ -57,20 +57,22 @@ final class ChildServer implements Server {
     } catch (IOException e) {
       throw new IllegalStateException("cannot start the child JVM: " + e.getMessage(), e);
     }
-    child = new ChildProtocol(process.getInputStream(), process.getOutputStream(), this::keep);
+    child =
+        new ChildProtocol(process.getInputStream(), process.getOutputStream(), this::appendOutput);
   }
 
   @Override
   public @Nullable Object call(Method method, Object[] arguments) {
     List<String> call = new ArrayList<>(List.of(method.getName()));
     for (Object argument : arguments) {
-      Words.write(argument, call);
+      WordCodec.write(argument, call);
     }
     Iterator<String> reply = exchange(call);
     Type result = method.getGenericReturnType();
     return switch (reply.next()) {
-      case ChildProtocol.RETURNED -> result.equals(void.class) ? null : Words.read(result, reply);
-      case ChildProtocol.REFUSED -> throw new IllegalArgumentException(reply.next());
+      case ChildProtocol.RETURNED ->
+          result.equals(void.class) ? null : WordCodec.read(result, reply);
+      case ChildProtocol.REJECTED -> throw new IllegalArgumentException(reply.next());
       default -> throw new IllegalStateException(reply.next());
     };
   }
@@ -93,7 +95,7 @@ final class ChildServer implements Server {
         return reply;
       }
       int status = process.onExit().join().exitValue();
-      keep(new String(Files.readAllBytes(errors), Charset.defaultCharset()));
+      appendOutput(new String(Files.readAllBytes(errors), Charset.defaultCharset()));
       throw new IllegalStateException(
           "the child JVM exited with status " + status + "\n" + output.toString().strip());
     } catch (IOException e) {
@@ -101,7 +103,7 @@ final class ChildServer implements Server {
     }
   }
 
-  private void keep(String text) {
+  private void appendOutput(String text) {
     output.append(text).append('\n');
     output.delete(0, Math.max(0, output.length() - MAX_OUTPUT_CHARS));
   }

@@ -15,13 +15,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The test's handle to one cluster. It owns the cluster's directory and {@link Server}, serializes
- * calls, and retains the logs after the cluster is closed. Thread-safe.
+ * The test's handle to one cluster. It owns the cluster's directory and {@link DriverHost},
+ * serializes calls, and retains the logs after the cluster is closed. Thread-safe.
  */
 public final class ClusterHandle {
 
   private final Path directory;
-  private final Server server;
+  private final DriverHost server;
   private final ClusterControl control;
   private List<MemberIdentity> members = List.of();
 
@@ -31,7 +31,7 @@ public final class ClusterHandle {
   /** Lines up to this time have already been printed for a failed test. */
   private Instant shownUntil = Instant.MIN;
 
-  private ClusterHandle(Path directory, Server server) {
+  private ClusterHandle(Path directory, DriverHost server) {
     this.directory = directory;
     this.server = server;
     this.control =
@@ -54,7 +54,7 @@ public final class ClusterHandle {
     Path directory = workspace.newClusterDirectory();
     ClusterHandle handle = null;
     try {
-      Server server =
+      DriverHost server =
           childOptions == null
               ? new IsolatedServer(workspace.serverJar())
               : new ChildServer(workspace.serverJar(), directory, childOptions);

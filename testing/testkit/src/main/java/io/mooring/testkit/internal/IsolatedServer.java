@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * class loader, neither inherit the test's thread-locals nor leave any on the test's threads, and
  * cannot have a file closed by an interrupt of the test.
  */
-final class IsolatedServer implements Server {
+final class IsolatedServer implements DriverHost {
 
   private final ServerLoader loader;
   private final ClusterControl driver;

@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Reports the Java client's registrations to their cluster's {@link Stubs}. Only the client loads
- * this class, so the test kit works without the client.
+ * Reports the Java client's registrations to their cluster's {@link StubRegistrations}. Only the
+ * client loads this class, so the test kit works without the client.
  */
 public final class StubObserver implements RegistrationObserver {
 
@@ -18,7 +18,7 @@ public final class StubObserver implements RegistrationObserver {
       List<Endpoint> endpoints,
       Supplier<CompletableFuture<Void>> close,
       CompletableFuture<Void> ended) {
-    for (Stubs stubs : Stubs.ofOpenClusters()) {
+    for (StubRegistrations stubs : StubRegistrations.ofOpenClusters()) {
       if (endpoints.stream().anyMatch(it -> stubs.isMember(it.host(), it.port()))) {
         stubs.add(registration, close);
         var unused = ended.thenRun(() -> stubs.remove(registration));
@@ -28,6 +28,6 @@ public final class StubObserver implements RegistrationObserver {
 
   @Override
   public void ownedByApplication(Object registration) {
-    Stubs.ofOpenClusters().forEach(stubs -> stubs.remove(registration));
+    StubRegistrations.ofOpenClusters().forEach(stubs -> stubs.remove(registration));
   }
 }

@@ -3,13 +3,13 @@ package io.mooring.it.capacity;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.load.Programs;
-import io.mooring.bench.load.Registry;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.load.TransientClients;
 import io.mooring.bench.target.ProcessUsage;
-import io.mooring.bench.target.Production;
+import io.mooring.bench.target.ProductionSettings;
 import io.mooring.cli.cert.CertCommand;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.Tools;
@@ -39,21 +39,23 @@ class HandshakeFloodIT {
   @Test
   @Timeout(value = 30, unit = MINUTES)
   void nativeMemoryStaysLevelAndNoRenewedLeaseEnds(@TempDir Path temp) throws Exception {
-    Production security = new Production(CertCommand.forLoopback(temp.resolve("certs")));
+    ProductionSettings security =
+        new ProductionSettings(CertCommand.forLoopback(temp.resolve("certs")));
     Endpoint endpoint = new Endpoint("127.0.0.1", Tools.freePort(), true);
     RegistryShape shape = RegistryShape.quiet(300, 50, 6, RegistryShape.Style.JAVA).withTtl(5);
     try (ServerProcess member = start(temp.resolve("data"), endpoint, security);
-        Connector flood = new Connector(1, security.user());
-        Connector bystanders = new Connector(1, security.user());
-        Registry instances = new Registry(bystanders, List.of(endpoint), shape);
-        Programs programs =
-            new Programs(security.forCrowd(flood), List.of(endpoint), shape, AT_ONCE)) {
+        GrpcConnector flood = new GrpcConnector(1, security.user());
+        GrpcConnector bystanders = new GrpcConnector(1, security.user());
+        RegistryClients instances = new RegistryClients(bystanders, List.of(endpoint), shape);
+        TransientClients programs =
+            new TransientClients(
+                security.forManyClients(flood), List.of(endpoint), shape, AT_ONCE)) {
       instances.register().thenCompose(done -> instances.watch()).get(1, MINUTES);
       programs.connect(number -> number < FIRST_CONNECTIONS).get(5, MINUTES);
-      double beforeKib = ProcessUsage.of(List.of(member.pid())).privateKib();
+      double beforeKib = ProcessUsage.of(List.of(member.pid())).anonymousKib();
 
       programs.connect(number -> number < CONNECTIONS).get(20, MINUTES);
-      double afterKib = ProcessUsage.of(List.of(member.pid())).privateKib();
+      double afterKib = ProcessUsage.of(List.of(member.pid())).anonymousKib();
       System.out.println("own memory, in KiB: " + beforeKib + ", then " + afterKib);
       assertThat(afterKib - beforeKib).isLessThan(MAX_GROWTH_KIB);
       assertThat(instances.renewed()).isGreaterThan(shape.instances());
@@ -62,7 +64,7 @@ class HandshakeFloodIT {
   }
 
   /** The whole heap is resident from the start, so all growth is native. */
-  private static ServerProcess start(Path data, Endpoint endpoint, Production security) {
+  private static ServerProcess start(Path data, Endpoint endpoint, ProductionSettings security) {
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
     command.addAll(security.flags());
     command.addAll(

@@ -16,12 +16,12 @@ import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.testing.Covers;
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.KeySpace;
-import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
-import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RetryStorm;
 import io.mooring.it.cluster.Program;
@@ -114,9 +114,9 @@ class OverloadIT {
     List<Program> programs =
         Collections.nCopies(memberCount, Program.mooring("lmdb", electionTimeout));
     try (ServerCluster cluster = ServerCluster.startDirect(temp, programs);
-        Connector connector = new Connector(2, Connector.Credentials.NONE);
+        GrpcConnector connector = new GrpcConnector(2, GrpcConnector.Credentials.NONE);
         // The instances are other programs, which the storm's own event loops must not hold up.
-        Connector bystanders = new Connector(1, Connector.Credentials.NONE)) {
+        GrpcConnector bystanders = new GrpcConnector(1, GrpcConnector.Credentials.NONE)) {
       int leader = cluster.awaitLeader();
       List<Endpoint> members =
           cluster.clientPorts().stream()
@@ -124,15 +124,15 @@ class OverloadIT {
               .toList();
 
       double[] rates = new double[STORM_SECONDS];
-      try (Load load = Load.connect(connector, members, KEYS, 1_024, 1)) {
+      try (ClientPool load = ClientPool.connect(connector, members, KEYS, 1_024, 1)) {
         load.prepare(1);
-        load.run(write, 0, 3, Load.Progress.NONE);
-        double best = load.run(write, 0, 3, Load.Progress.NONE).succeededCalls() / 3.0;
+        load.run(write, 0, 3, ClientPool.PhaseListener.NONE);
+        double best = load.run(write, 0, 3, ClientPool.PhaseListener.NONE).succeededCalls() / 3.0;
         Arrays.fill(rates, 2 * best);
       }
       long term = cluster.term(leader);
       RegistryShape shape = RegistryShape.quiet(300, 10, 6, RegistryShape.Style.JAVA).withTtl(6);
-      try (Registry instances = new Registry(bystanders, members, shape);
+      try (RegistryClients instances = new RegistryClients(bystanders, members, shape);
           RawClient client = Stores.connect(cluster.process(leader))) {
         instances.register().thenCompose(done -> instances.watch()).get(1, TimeUnit.MINUTES);
 
@@ -142,7 +142,7 @@ class OverloadIT {
                 () -> Mark.now(client, beganNs),
                 CompletableFuture.delayedExecutor(ONSET_SECONDS, TimeUnit.SECONDS));
         RetryStorm.Outcome storm =
-            RetryStorm.run(connector, members, write, rates, false, Load.Progress.NONE);
+            RetryStorm.run(connector, members, write, rates, false, ClientPool.PhaseListener.NONE);
 
         assertThat(Arrays.stream(storm.failed()).sum()).as("it was an overload").isPositive();
         Stores.awaitWrites(client);

@@ -71,7 +71,7 @@ class ClusterHistoryIT {
       Report report = load.judge();
       reporter.publishEntry(name + ", " + ROUNDS + " rounds of faults", report.toString());
       assertThat(report.problems()).as("-Dhistory.seed=%d %s", seed, report).isEmpty();
-      assertThat(report.count(Linearizability.JUDGED)).isGreaterThan(10 * ANSWERS);
+      assertThat(report.count(Linearizability.CHECKED_OPERATIONS)).isGreaterThan(10 * ANSWERS);
       assertThat(report.count("unknown outcomes")).isGreaterThan(CLIENTS);
       assertThat(report.count("watch streams")).isGreaterThan(3);
     }

@@ -54,7 +54,7 @@ class GrowthIT {
       Report report = load.judge();
       reporter.publishEntry("1 to " + MEMBERS + " and back", report.toString());
       assertThat(report.problems()).as("-Dhistory.seed=%d %s", seed, report).isEmpty();
-      assertThat(report.count(Linearizability.JUDGED)).isGreaterThan(4 * ANSWERS);
+      assertThat(report.count(Linearizability.CHECKED_OPERATIONS)).isGreaterThan(4 * ANSWERS);
     }
   }
 

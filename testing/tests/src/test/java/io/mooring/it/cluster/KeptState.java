@@ -104,7 +104,7 @@ public record KeptState(long revision, String hash) {
   private static KeptState of(MvccEngine engine) {
     try (Snapshot snapshot = engine.snapshot()) {
       StateHash hash = StateHash.restore(snapshot);
-      StateHash.Sums content = StateHash.content(snapshot);
+      StateHash.Sums content = StateHash.computeSums(snapshot);
       if (!content.equals(hash.sums())) {
         throw new AssertionError("P25 engine holds " + content + ", hashed " + hash.sums());
       }

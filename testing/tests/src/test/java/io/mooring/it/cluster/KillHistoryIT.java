@@ -66,7 +66,8 @@ class KillHistoryIT {
       Report report = load.judge();
       reporter.publishEntry(name + " under " + KILLS + " kills", report.toString());
       assertThat(report.problems()).as("-Dhistory.seed=%d %s", seed, report).isEmpty();
-      assertThat(report.count(Linearizability.JUDGED)).isGreaterThan(ANSWERS_BEFORE_KILL);
+      assertThat(report.count(Linearizability.CHECKED_OPERATIONS))
+          .isGreaterThan(ANSWERS_BEFORE_KILL);
       assertThat(report.count("unknown outcomes")).as("kills hit calls").isGreaterThan(KILLS);
       assertThat(report.count("watch streams")).as("watchers moved on").isGreaterThan(3);
     }

@@ -8,9 +8,9 @@ import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
-import io.mooring.check.LeaseTape;
-import io.mooring.check.LeaseTape.Renewal;
-import io.mooring.sim.Calls;
+import io.mooring.check.RecordedLease;
+import io.mooring.check.RecordedLease.Renewal;
+import io.mooring.sim.WorkloadRequests;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.RawClient.Reply;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ public final class LeaseUser implements Runnable {
 
   private final Endpoints endpoints;
   private final CountDownLatch stop;
-  private final List<LeaseTape> leases = new ArrayList<>();
+  private final List<RecordedLease> leases = new ArrayList<>();
 
   LeaseUser(Endpoints endpoints, CountDownLatch stop) {
     this.endpoints = endpoints;
@@ -39,7 +39,7 @@ public final class LeaseUser implements Runnable {
   }
 
   /** Returns the leases that it has used. Call this only after the thread has ended. */
-  List<LeaseTape> leases() {
+  List<RecordedLease> leases() {
     return leases;
   }
 
@@ -69,13 +69,13 @@ public final class LeaseUser implements Runnable {
     }
     long leaseId = granted.value().getID();
     String key = "lease/" + Long.toHexString(leaseId);
-    PutRequest put = Calls.put(key, key, false).toBuilder().setLease(leaseId).build();
+    PutRequest put = WorkloadRequests.put(key, key, false).toBuilder().setLease(leaseId).build();
     Reply<PutResponse> attached =
         endpoints.current().call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance());
     List<Renewal> renewals = new ArrayList<>();
     renewals.add(new Renewal(callNs, granted.value().getTTL()));
     if (attached.ok()) {
-      leases.add(new LeaseTape(leaseId, key, renewals));
+      leases.add(new RecordedLease(leaseId, key, renewals));
     }
     for (int i = 0; i < KEEP_ALIVES && !stop.await(BETWEEN_MS, TimeUnit.MILLISECONDS); i++) {
       long askedNs = System.nanoTime();

@@ -14,8 +14,8 @@ import io.mooring.check.Operation.Kind;
 import io.mooring.check.Operation.Mode;
 import io.mooring.check.Operation.Outcome;
 import io.mooring.check.Version;
-import io.mooring.sim.Calls;
 import io.mooring.sim.KeySpace;
+import io.mooring.sim.WorkloadRequests;
 import io.mooring.testing.RawClient.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -89,7 +89,7 @@ final class LoadClient implements Runnable {
       while (stop.getCount() > 0) {
         Operation operation = next();
         history.add(operation);
-        if (operation.answered()) {
+        if (operation.responded()) {
           answered.incrementAndGet();
           remember(operation);
           stop.await(thinkTimeMs.getAsLong(), TimeUnit.MILLISECONDS);
@@ -146,12 +146,12 @@ final class LoadClient implements Runnable {
 
   private Operation get(Mode mode) {
     String register = keys.register(random);
-    return read(register, mode, revision -> Calls.get(register, mode, revision));
+    return read(register, mode, revision -> WorkloadRequests.get(register, mode, revision));
   }
 
   private Operation list(Mode mode) {
     String list = keys.generation(keys.list(random));
-    return read(list, mode, revision -> Calls.list(list, mode, revision));
+    return read(list, mode, revision -> WorkloadRequests.list(list, mode, revision));
   }
 
   private Operation read(
@@ -164,7 +164,7 @@ final class LoadClient implements Runnable {
             "etcdserverpb.KV/Range", request.apply(revision), RangeResponse.getDefaultInstance());
     return reply.ok()
         ? call.done(
-            Calls.versions(reply.value()),
+            WorkloadRequests.versions(reply.value()),
             revision > 0 ? revision : reply.value().getHeader().getRevision())
         : call.without(Outcomes.of(reply.status()));
   }
@@ -172,7 +172,7 @@ final class LoadClient implements Runnable {
   private Operation put() {
     boolean previous = random.nextInt(3) == 0;
     Call call = new Call(keys.register(random), Kind.PUT, Mode.LINEARIZABLE, value(), 0);
-    PutRequest request = Calls.put(call.object, String.valueOf(call.value), previous);
+    PutRequest request = WorkloadRequests.put(call.object, String.valueOf(call.value), previous);
     Reply<PutResponse> reply =
         call.send("etcdserverpb.KV/Put", request, PutResponse.getDefaultInstance());
     if (!reply.ok()) {
@@ -180,18 +180,19 @@ final class LoadClient implements Runnable {
     }
     PutResponse response = reply.value();
     List<Version> before =
-        Calls.versions(response.hasPrevKv() ? List.of(response.getPrevKv()) : List.of());
+        WorkloadRequests.versions(response.hasPrevKv() ? List.of(response.getPrevKv()) : List.of());
     return call.done(previous ? before : null, response.getHeader().getRevision());
   }
 
   private Operation delete() {
     Call call = new Call(keys.register(random), Kind.DELETE, Mode.LINEARIZABLE, null, 0);
-    DeleteRangeRequest request = Calls.delete(call.object);
+    DeleteRangeRequest request = WorkloadRequests.delete(call.object);
     Reply<DeleteRangeResponse> reply =
         call.send("etcdserverpb.KV/DeleteRange", request, DeleteRangeResponse.getDefaultInstance());
     return reply.ok()
         ? call.done(
-            Calls.versions(reply.value().getPrevKvsList()), reply.value().getHeader().getRevision())
+            WorkloadRequests.versions(reply.value().getPrevKvsList()),
+            reply.value().getHeader().getRevision())
         : call.without(Outcomes.of(reply.status()));
   }
 
@@ -199,7 +200,8 @@ final class LoadClient implements Runnable {
     String register = keys.register(random);
     long expected = lastMod.getOrDefault(register, 0L);
     Call call = new Call(register, Kind.CAS, Mode.LINEARIZABLE, value(), expected);
-    TxnRequest request = Calls.compareAndSet(register, expected, String.valueOf(call.value));
+    TxnRequest request =
+        WorkloadRequests.compareAndSet(register, expected, String.valueOf(call.value));
     Reply<TxnResponse> reply =
         call.send("etcdserverpb.KV/Txn", request, TxnResponse.getDefaultInstance());
     if (!reply.ok()) {
@@ -209,7 +211,8 @@ final class LoadClient implements Runnable {
     long revision = response.getHeader().getRevision();
     return response.getSucceeded()
         ? call.done(null, revision)
-        : call.refused(Calls.versions(response.getResponses(0).getResponseRange()), revision);
+        : call.refused(
+            WorkloadRequests.versions(response.getResponses(0).getResponseRange()), revision);
   }
 
   private Operation append() {
@@ -217,7 +220,7 @@ final class LoadClient implements Runnable {
     boolean read = random.nextInt(3) == 0;
     Call call = new Call(keys.append(list), Kind.APPEND, Mode.LINEARIZABLE, value(), 0);
     TxnRequest request =
-        Calls.append(call.object, KeySpace.twin(list), String.valueOf(call.value), read);
+        WorkloadRequests.append(call.object, KeySpace.twin(list), String.valueOf(call.value), read);
     Reply<TxnResponse> reply =
         call.send("etcdserverpb.KV/Txn", request, TxnResponse.getDefaultInstance());
     if (!reply.ok()) {
@@ -225,7 +228,7 @@ final class LoadClient implements Runnable {
     }
     TxnResponse response = reply.value();
     return call.done(
-        read ? Calls.versions(response.getResponses(2).getResponseRange()) : null,
+        read ? WorkloadRequests.versions(response.getResponses(2).getResponseRange()) : null,
         response.getHeader().getRevision());
   }
 

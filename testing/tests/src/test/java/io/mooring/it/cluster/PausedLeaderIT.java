@@ -7,7 +7,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
 import io.mooring.check.Operation.Mode;
 import io.mooring.check.Report;
-import io.mooring.sim.Calls;
+import io.mooring.sim.WorkloadRequests;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.RawClient.Reply;
 import java.nio.file.Path;
@@ -121,7 +121,7 @@ class PausedLeaderIT {
   private static Reply<RangeResponse> read(RawClient client) {
     return client.call(
         "etcdserverpb.KV/Range",
-        Calls.get(KEY, Mode.LINEARIZABLE, 0),
+        WorkloadRequests.get(KEY, Mode.LINEARIZABLE, 0),
         RangeResponse.getDefaultInstance());
   }
 }

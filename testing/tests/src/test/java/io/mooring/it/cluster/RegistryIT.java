@@ -11,9 +11,9 @@ import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.testing.Covers;
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.load.Registry;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.testing.RawClient;
 import java.nio.file.Path;
@@ -77,7 +77,7 @@ class RegistryIT {
   @Covers({"F2", "F7", "F17", "P11", "P17", "P18"})
   void noEventIsMissedAndNoInstanceVanishes(String engine, TestReporter reporter) throws Exception {
     HeldSyncs disks = new HeldSyncs(temp);
-    try (Connector connector = new Connector(1, Connector.Credentials.NONE);
+    try (GrpcConnector connector = new GrpcConnector(1, GrpcConnector.Credentials.NONE);
         ServerCluster cluster =
             ServerCluster.start(temp, disks.over(nCopies(MEMBERS, Program.mooring(engine))))) {
       cluster.awaitLeader();
@@ -85,15 +85,15 @@ class RegistryIT {
           cluster.clientPorts().stream()
               .map(port -> new Endpoint("127.0.0.1", port, false))
               .toList();
-      Registry registry =
-          new Registry(connector, endpoints, RegistryShape.oneService(INSTANCES, WATCHERS));
+      RegistryClients registry =
+          new RegistryClients(connector, endpoints, RegistryShape.oneService(INSTANCES, WATCHERS));
       await(registry.register());
       await(registry.watch());
       during(registry, cluster, cluster::kill9, 0, cluster::restart);
       during(registry, cluster, cluster::pause, PAUSE_SECONDS, cluster::resume);
       during(registry, cluster, disks::hold, HANG_SECONDS, disks::release);
       during(registry, cluster, leader -> putAndDelete(cluster, leader), 0, leader -> {});
-      Registry.Outcome outcome = await(registry.outcome(PATIENCE_SECONDS));
+      RegistryClients.Outcome outcome = await(registry.outcome(PATIENCE_SECONDS));
       await(registry.finish());
       reporter.publishEntry(
           engine + ", " + INSTANCES + " instances, " + WATCHERS + " watchers",
@@ -111,7 +111,7 @@ class RegistryIT {
 
   /** Lets a fault strike the leader during a release, and ends it some seconds later. */
   private static void during(
-      Registry registry, ServerCluster cluster, Fault begin, int seconds, Fault end)
+      RegistryClients registry, ServerCluster cluster, Fault begin, int seconds, Fault end)
       throws Exception {
     await(registry.change(CHANGES_PER_SECOND, QUIET_SECONDS));
     int leader = cluster.awaitLeader();

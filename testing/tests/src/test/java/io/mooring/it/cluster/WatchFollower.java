@@ -6,8 +6,8 @@ import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.check.Change;
-import io.mooring.check.WatchTape;
-import io.mooring.check.WatchTape.Response;
+import io.mooring.check.RecordedWatch;
+import io.mooring.check.RecordedWatch.Response;
 import io.mooring.sim.KeySpace;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -77,8 +77,8 @@ final class WatchFollower implements AutoCloseable {
   }
 
   /** Returns everything that the watcher received. */
-  synchronized WatchTape tape() {
-    return new WatchTape(name, prefix, startRevision, List.copyOf(responses));
+  synchronized RecordedWatch tape() {
+    return new RecordedWatch(name, prefix, startRevision, List.copyOf(responses));
   }
 
   @Override

@@ -4,13 +4,13 @@ import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Volume;
 import io.mooring.check.Change;
 import io.mooring.check.CommittedLog;
-import io.mooring.check.LeaseTape;
+import io.mooring.check.HistoryChecker;
 import io.mooring.check.Operation;
+import io.mooring.check.RecordedLease;
+import io.mooring.check.RecordedWatch;
 import io.mooring.check.Report;
-import io.mooring.check.Verdicts;
-import io.mooring.check.WatchTape;
-import io.mooring.sim.Calls;
 import io.mooring.sim.KeySpace;
+import io.mooring.sim.WorkloadRequests;
 import io.mooring.testing.RawClient.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -146,11 +146,11 @@ public final class Workload implements AutoCloseable {
     }
     List<Operation> history = new ArrayList<>();
     clients.forEach(client -> history.addAll(client.history()));
-    List<WatchTape> tapes = watchers.stream().map(each -> upTo(last, each.tape())).toList();
-    List<LeaseTape> leases = leaseUser.leases();
-    Report report = Verdicts.judge(history, log, tapes, leases);
+    List<RecordedWatch> tapes = watchers.stream().map(each -> upTo(last, each.tape())).toList();
+    List<RecordedLease> leases = leaseUser.leases();
+    Report report = HistoryChecker.check(history, log, tapes, leases);
     for (WatchFollower watcher : watchers) {
-      report.judged("watch streams", watcher.streams());
+      report.checked("watch streams", watcher.streams());
       report.check(watcher.refusal() == null, "P13 refused: %s", watcher.refusal());
     }
     for (int port : ports.subList(1, ports.size())) {
@@ -209,7 +209,7 @@ public final class Workload implements AutoCloseable {
                         .next()
                         .call(
                             "etcdserverpb.KV/Put",
-                            Calls.put("end", "end" + System.nanoTime(), false),
+                            WorkloadRequests.put("end", "end" + System.nanoTime(), false),
                             PutResponse.getDefaultInstance());
                 if (reply.ok()) {
                   revision.set(reply.value().getHeader().getRevision());
@@ -224,18 +224,18 @@ public final class Workload implements AutoCloseable {
    * Returns a recording without the events after the end of the log, such as the expiry of leases
    * since then.
    */
-  private static WatchTape upTo(long last, WatchTape tape) {
-    List<WatchTape.Response> kept =
+  private static RecordedWatch upTo(long last, RecordedWatch tape) {
+    List<RecordedWatch.Response> kept =
         tape.responses().stream()
             .filter(each -> each.changes().isEmpty() || each.changes().get(0).revision() <= last)
             .map(
                 each ->
-                    new WatchTape.Response(
+                    new RecordedWatch.Response(
                         each.seenNs(),
                         each.headerRevision(),
                         each.changes().stream().filter(one -> one.revision() <= last).toList()))
             .toList();
-    return new WatchTape(tape.name(), tape.prefix(), tape.startRevision(), kept);
+    return new RecordedWatch(tape.name(), tape.prefix(), tape.startRevision(), kept);
   }
 
   private static long lastRevisionUnder(String prefix, CommittedLog log) {

@@ -20,7 +20,7 @@ import io.mooring.client.TxnResult;
 import io.mooring.client.Watch;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.Engines;
-import io.mooring.verify.StoreDamage;
+import io.mooring.verify.StoreCorruption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -120,7 +120,7 @@ class SingleMemberDamageIT {
             .openVerified(EngineConfig.of(files, cause -> {}, new PinRegistry()), () -> {})
             .close();
       } catch (RuntimeException e) {
-        if (StoreDamage.proofIn(e) == null) {
+        if (StoreCorruption.findInCauses(e) == null) {
           others.add("seed %s: %s: %s".formatted(seed, damage, e));
         }
       }
@@ -148,7 +148,9 @@ class SingleMemberDamageIT {
       }
       Path backup = directory.resolve("backup.db");
       CompletableFuture<Long> saved = client.cluster().saveSnapshot(backup, Duration.ofSeconds(5));
-      assertThat(fatal).succeedsWithin(PATIENCE).matches(e -> StoreDamage.proofIn(e) != null);
+      assertThat(fatal)
+          .succeedsWithin(PATIENCE)
+          .matches(e -> StoreCorruption.findInCauses(e) != null);
       assertThat(saved).failsWithin(PATIENCE);
       assertThat(backup).doesNotExist();
     }

@@ -1,6 +1,6 @@
 package io.mooring.it.damage;
 
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.it.ServerProcess;
 import io.mooring.member.control.ControlledMember;
 import io.mooring.testing.RawClient;
@@ -97,7 +97,7 @@ final class SupervisedMember {
     if (embedded != null) {
       try {
         embedded.close();
-      } catch (StartException metDamageWhileClosing) {
+      } catch (StartupException metDamageWhileClosing) {
         exits.add(metDamageWhileClosing.getMessage());
       }
       embedded = null;

@@ -7,7 +7,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.internalpb.Command;
-import io.mooring.dialect.consul.kv.OwnKeys;
+import io.mooring.dialect.consul.kv.ConsulKeys;
 import io.mooring.net.http.MemberFixture;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -159,7 +159,7 @@ class RoundTripsIT {
     String id = session("{'TTL':'1h'}");
     var renewal = registry.begin("PUT /v1/session/renew/" + id, "");
     registry.expect("renew read");
-    ByteString alive = ByteString.copyFromUtf8(OwnKeys.alive(id));
+    ByteString alive = ByteString.copyFromUtf8(ConsulKeys.alive(id));
     registry.member.apply(
         Command.newBuilder().setDeleteRange(DeleteRangeRequest.newBuilder().setKey(alive)));
 

@@ -31,14 +31,14 @@ import io.mooring.net.http.DirectConsensus;
 import io.mooring.net.http.MemberFixture;
 import io.mooring.net.http.WireFixture;
 import io.mooring.registry.api.CatalogueRoutes;
-import io.mooring.registry.api.Registrations;
-import io.mooring.registry.leader.Duties;
+import io.mooring.registry.api.RegistrationHandlers;
+import io.mooring.registry.leader.TaskAssignment;
 import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpPipeline;
 import io.mooring.registry.web.HttpTraffic;
 import io.mooring.registry.web.WebApi;
 import io.mooring.service.ServiceFactory;
-import io.mooring.service.leader.LeaseClient;
+import io.mooring.service.leader.RenewalForwarder;
 import io.mooring.service.local.LocalClient;
 import io.mooring.testing.JsonClient;
 import io.vertx.core.Future;
@@ -110,7 +110,7 @@ final class SteppedRegistry implements AutoCloseable {
   private void add(Router router, VertxLoop loop) {
     ServiceFactory.Core core = member.services.core(loop);
     LocalClient client = member.services.localClient(core);
-    LeaseClient leases = member.services.leaseClient(loop);
+    RenewalForwarder leases = member.services.renewalForwarder(loop);
     InstanceRegistrar registrar =
         new InstanceRegistrar(
             loop, consensus, catalogue, core.access(), new Transactions(client), leases, 2);
@@ -129,7 +129,8 @@ final class SteppedRegistry implements AutoCloseable {
             new HttpTraffic(),
             new SlowReaders(loop),
             null);
-    Registrations registrations = new Registrations(loop, catalogue, service, registrar, policy);
+    RegistrationHandlers registrations =
+        new RegistrationHandlers(loop, catalogue, service, registrar, policy);
     new CatalogueRoutes(
             pipeline, true, () -> new CatalogueRoutes.Handlers(null, null, registrations))
         .addTo(router);
@@ -138,7 +139,7 @@ final class SteppedRegistry implements AutoCloseable {
         new RegistryAccess.Shared(
             Clock.SYSTEM, consensus, null, catalogue, policy, Dialect.undrainers(), member.readers);
     StoreAccess store = new StoreAccess(loop, consensus, core.access(), client, core.lease());
-    Duties duties = new Duties(MemberFixture.INFO.memberId(), consensus::status);
+    TaskAssignment duties = new TaskAssignment(MemberFixture.INFO.memberId(), consensus::status);
     for (DialectFlags flags : ServiceLoader.load(DialectFlags.class)) {
       String name = flags.name();
       Map<String, String> options =

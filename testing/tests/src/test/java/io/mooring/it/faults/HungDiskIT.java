@@ -14,7 +14,7 @@ import io.mooring.it.cluster.MemberReads;
 import io.mooring.it.cluster.Program;
 import io.mooring.it.cluster.Puts;
 import io.mooring.it.cluster.ServerCluster;
-import io.mooring.sim.Calls;
+import io.mooring.sim.WorkloadRequests;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.RawClient.Reply;
 import java.nio.file.Path;
@@ -99,7 +99,8 @@ class HungDiskIT {
                         LeaseGrantResponse.getDefaultInstance()),
                 Reply::ok);
     long lease = granted.value().getID();
-    PutRequest put = Calls.put(LEASED, LEASED, false).toBuilder().setLease(lease).build();
+    PutRequest put =
+        WorkloadRequests.put(LEASED, LEASED, false).toBuilder().setLease(lease).build();
     assertThat(client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance()).ok())
         .isTrue();
     return lease;

@@ -19,7 +19,7 @@ import io.mooring.it.cluster.ServerCluster;
 import io.mooring.it.cluster.SystemCallFaults;
 import io.mooring.it.cluster.SystemCallFaults.WriteFault;
 import io.mooring.it.cluster.Workload;
-import io.mooring.sim.Calls;
+import io.mooring.sim.WorkloadRequests;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.RawClient.Reply;
@@ -336,7 +336,7 @@ abstract class ProcessFaults {
                 client.connectSoon();
                 return client.call(
                     "etcdserverpb.KV/Put",
-                    Calls.put("probe", value, false),
+                    WorkloadRequests.put("probe", value, false),
                     PutResponse.getDefaultInstance());
               },
               Reply::ok)

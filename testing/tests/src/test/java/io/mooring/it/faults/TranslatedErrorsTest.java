@@ -74,7 +74,7 @@ class TranslatedErrorsTest {
     }
 
     private static void printRefused(String name, IOException failure) {
-      System.out.println(name + ": " + ConnectFailure.isRefused(failure));
+      System.out.println(name + ": " + ConnectFailure.isConnectionRefused(failure));
     }
 
     private static IOException of(Failing action) {

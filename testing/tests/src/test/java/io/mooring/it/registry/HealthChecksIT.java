@@ -91,7 +91,8 @@ class HealthChecksIT {
       await().until(() -> db.instances().size() == 1);
       long up = revision(cluster);
 
-      // The leader would ask a further member if the first one took a second; see WitnessesTest.
+      // The leader would ask a further member if the first one took a second; see
+      // IndirectProbesTest.
       cluster.partition(cluster.followers().get(0));
       AtomicInteger failures = new AtomicInteger(1);
       status = () -> failures.getAndDecrement() > 0 ? 503 : 200;

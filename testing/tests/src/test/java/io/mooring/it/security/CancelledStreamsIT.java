@@ -83,7 +83,7 @@ class CancelledStreamsIT {
           .matches(status -> status.isOk());
       // Warnings about blocked event loops and slow requests come from a busy machine.
       assertThat(server.output().substring(before.length()).lines())
-          .filteredOn(line -> !line.matches(".*(BlockedThreadChecker|SlowRequests).*"))
+          .filteredOn(line -> !line.matches(".*(BlockedThreadChecker|SlowRequestLog).*"))
           .isEmpty();
     }
   }

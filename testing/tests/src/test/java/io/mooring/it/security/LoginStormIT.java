@@ -25,8 +25,8 @@ import io.mooring.service.Proposer;
 import io.mooring.service.ServiceLimits;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
+import io.mooring.service.call.CredentialCache;
 import io.mooring.service.call.Credentials;
-import io.mooring.service.call.PasswordLogins;
 import io.mooring.service.call.RenewalCache;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -135,7 +135,7 @@ class LoginStormIT {
                     () -> false),
                 1),
             null);
-    PasswordLogins logins = new PasswordLogins(accounts.consensus, passwords);
+    CredentialCache logins = new CredentialCache(accounts.consensus, passwords);
     return new AuthService(accounts.consensus, access, proposer, passwords, logins, tokens);
   }
 }

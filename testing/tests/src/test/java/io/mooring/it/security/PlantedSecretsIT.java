@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
-import io.mooring.base.StartException;
+import io.mooring.base.StartupException;
 import io.mooring.cli.Terminal;
 import io.mooring.cli.command.UsageException;
 import io.mooring.config.ConfigException;
@@ -147,7 +147,7 @@ class PlantedSecretsIT {
     String error = "";
     try {
       terminal.run(command, flags);
-    } catch (ConfigException | UsageException | StartException e) {
+    } catch (ConfigException | UsageException | StartupException e) {
       error = String.valueOf(e.getMessage());
     }
     inspect(environment + " " + flags, terminal.out() + terminal.err() + error);

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector;
 import io.mooring.it.ServerProcess;
 import io.mooring.net.tls.CertificateAuthority;
 import io.mooring.net.tls.CertificateAuthority.Use;
@@ -125,8 +125,8 @@ class HostNamesIT {
   /** Makes one call with the client of {@code mooring bench}, without a benchmark around it. */
   static final class BenchCall {
     public static void main(String[] args) throws IOException {
-      try (Connector connector =
-          new Connector(1, new Connector.Credentials(Path.of(args[1]), null, null, null))) {
+      try (GrpcConnector connector =
+          new GrpcConnector(1, new GrpcConnector.Credentials(Path.of(args[1]), null, null, null))) {
         connector.call(
             Endpoint.parse(args[0]),
             "/etcdserverpb.Maintenance/Status",

@@ -51,7 +51,7 @@ class LargeDeleteIT {
           DeleteRangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setPrevKv(true);
       RawClient.Reply<DeleteRangeResponse> shown = delete(client, delete);
       assertThat(shown.status().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-      assertThat(shown.status().getDescription()).isEqualTo(ReplyBuffer.WRITTEN.text());
+      assertThat(shown.status().getDescription()).isEqualTo(ReplyBuffer.WRITE_APPLIED.text());
       RangeResponse left = count(client);
       assertThat(left.getCount()).isZero();
       assertThat(left.getHeader().getRevision()).isEqualTo(revision + 1);

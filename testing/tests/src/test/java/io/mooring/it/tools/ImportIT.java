@@ -116,7 +116,7 @@ class ImportIT {
   private void awaitEqual(ServerProcess move, int sourcePort, int targetPort) {
     move.sigterm();
     assertThat(move.awaitEnd()).as(move.output()).isZero();
-    assertThat(move.output()).contains(ImportCommand.SWITCHING, "start the clients");
+    assertThat(move.output()).contains(ImportCommand.CUTOVER_MESSAGE, "start the clients");
     try (RawClient source = new RawClient(sourcePort);
         RawClient target = new RawClient(targetPort)) {
       HashKVResponse expected = hash(source);

@@ -3,7 +3,7 @@ package io.mooring.client.vertx.internal;
 import static io.mooring.client.vertx.internal.SharedMap.FOREVER;
 
 import io.mooring.client.KeyValue;
-import io.mooring.client.vertx.internal.Updater.Change;
+import io.mooring.client.vertx.internal.SharedDataUpdater.Change;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.shareddata.AsyncMap;
@@ -127,6 +127,6 @@ public final class AsyncSharedMap<K, V> implements AsyncMap<K, V> {
   }
 
   private <T> Future<T> call(Supplier<CompletableFuture<T>> call) {
-    return Futures.onContext(vertx, call);
+    return VertxFutures.onContext(vertx, call);
   }
 }

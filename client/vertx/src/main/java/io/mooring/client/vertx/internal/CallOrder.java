@@ -31,7 +31,7 @@ final class CallOrder {
     CompletableFuture<R> begin(Runnable checkDeadline);
   }
 
-  private static final class Turn {
+  private static final class QueuedCall {
     final CompletableFuture<Void> completed = new CompletableFuture<>();
 
     /** The result, if the call is a single-key read. */
@@ -40,15 +40,15 @@ final class CallOrder {
     volatile boolean begun;
   }
 
-  private final Loop loop;
+  private final SerialExecutor loop;
 
   /**
    * The latest call in each scope. If a key and its map both have an entry, the key's is the later
    * one.
    */
-  private final NavigableMap<Bytes, Turn> last = new TreeMap<>();
+  private final NavigableMap<Bytes, QueuedCall> last = new TreeMap<>();
 
-  CallOrder(Loop loop) {
+  CallOrder(SerialExecutor loop) {
     this.loop = loop;
   }
 
@@ -57,14 +57,14 @@ final class CallOrder {
    */
   synchronized <R extends @Nullable Object> CompletableFuture<R> onKey(
       Bytes object, Bytes key, Call<R> call) {
-    Turn before = last.getOrDefault(key, last.get(object));
+    QueuedCall before = last.getOrDefault(key, last.get(object));
     return enqueue(key, before == null ? List.of() : List.of(before), call);
   }
 
   /** Reads a key. Consecutive queued reads share one request, so they do not build up a backlog. */
   synchronized CompletableFuture<Optional<KeyValue>> read(
       Bytes object, Bytes key, Supplier<CompletableFuture<Optional<KeyValue>>> request) {
-    Turn turn = last.get(key);
+    QueuedCall turn = last.get(key);
     if (turn != null && turn.read != null && !turn.begun) {
       return turn.read;
     }
@@ -78,10 +78,10 @@ final class CallOrder {
 
   /** Runs a call on all keys under a prefix. */
   synchronized <R extends @Nullable Object> CompletableFuture<R> onAll(Bytes prefix, Call<R> call) {
-    List<Turn> before = new ArrayList<>();
-    for (Iterator<Map.Entry<Bytes, Turn>> all = last.tailMap(prefix).entrySet().iterator();
+    List<QueuedCall> before = new ArrayList<>();
+    for (Iterator<Map.Entry<Bytes, QueuedCall>> all = last.tailMap(prefix).entrySet().iterator();
         all.hasNext(); ) {
-      Map.Entry<Bytes, Turn> scope = all.next();
+      Map.Entry<Bytes, QueuedCall> scope = all.next();
       if (!scope.getKey().startsWith(prefix)) {
         break;
       }
@@ -92,9 +92,9 @@ final class CallOrder {
   }
 
   private <R extends @Nullable Object> CompletableFuture<R> enqueue(
-      Bytes scope, List<Turn> before, Call<R> call) {
+      Bytes scope, List<QueuedCall> before, Call<R> call) {
     long deadlineNs = System.nanoTime() + DEADLINE.toNanos();
-    Turn turn = new Turn();
+    QueuedCall turn = new QueuedCall();
     last.put(scope, turn);
     CompletableFuture<?>[] earlier =
         before.stream().map(each -> each.completed).toArray(CompletableFuture<?>[]::new);
@@ -112,7 +112,7 @@ final class CallOrder {
         .whenComplete((result, failure) -> complete(scope, turn));
   }
 
-  private synchronized void complete(Bytes scope, Turn turn) {
+  private synchronized void complete(Bytes scope, QueuedCall turn) {
     last.remove(scope, turn);
     turn.completed.complete(null);
   }

@@ -1,6 +1,6 @@
 package io.mooring.client.vertx.internal;
 
-import static io.mooring.client.vertx.internal.Loop.LOG;
+import static io.mooring.client.vertx.internal.SerialExecutor.LOG;
 
 import io.mooring.client.Get;
 import io.mooring.client.KeyValue;
@@ -48,18 +48,18 @@ public final class ClusterView {
   private static final Duration LOOKUP = Duration.ofSeconds(2);
 
   private final MooringClient client;
-  private final Keys keys;
+  private final ClusterKeys keys;
   private final String nodeId;
-  private final Loop loop;
-  private final Membership membership;
+  private final SerialExecutor loop;
+  private final MembershipNotifier membership;
   private final RegistrationListener listener;
-  private final Presence presence;
+  private final NodeKeyWriter presence;
 
   private final Map<String, KeyValue> nodes = new HashMap<>();
   private final Map<String, Set<RegistrationInfo>> consumers = new HashMap<>();
 
   /** The addresses for which Vert.x has cached a consumer list. It does not keep empty lists. */
-  private final Set<String> followed = new HashSet<>();
+  private final Set<String> cachedAddresses = new HashSet<>();
 
   private final TreeMap<Long, List<Runnable>> waiting = new TreeMap<>();
   private @Nullable Watcher watcher;
@@ -68,12 +68,12 @@ public final class ClusterView {
 
   public ClusterView(
       MooringClient client,
-      Keys keys,
+      ClusterKeys keys,
       String nodeId,
-      Loop loop,
-      Membership membership,
+      SerialExecutor loop,
+      MembershipNotifier membership,
       RegistrationListener listener,
-      Presence presence) {
+      NodeKeyWriter presence) {
     this.client = client;
     this.keys = keys;
     this.nodeId = nodeId;
@@ -127,7 +127,7 @@ public final class ClusterView {
   /**
    * Runs a task once the view has reached a revision, has been closed, or has lagged for too long.
    */
-  public void at(long wanted, Runnable task) {
+  public void runAtRevision(long wanted, Runnable task) {
     if (wanted <= revision || closed) {
       task.run();
       return;
@@ -143,23 +143,23 @@ public final class ClusterView {
    * this call.
    */
   public void lookUp(String address, Completable<List<RegistrationInfo>> promise) {
-    Runnable answer =
+    Runnable response =
         () -> {
           List<RegistrationInfo> all = consumersOf(address);
           if (!all.isEmpty() && listener.wantsUpdatesFor(address)) {
-            followed.add(address);
+            cachedAddresses.add(address);
           }
           promise.succeed(all);
         };
     Get newest = Get.prefix(keys.consumers(address)).keysOnly().descending(Get.Sort.MOD_REVISION);
-    Futures.relay(
+    VertxFutures.relay(
         client.execute(newest.limit(1), LOOKUP),
         loop,
         (read, failure) -> {
           if (failure == null) {
-            at(read.first().map(KeyValue::modRevision).orElse(0L), answer);
+            runAtRevision(read.first().map(KeyValue::modRevision).orElse(0L), response);
           } else {
-            answer.run();
+            response.run();
           }
         });
   }
@@ -194,7 +194,7 @@ public final class ClusterView {
     if (closed) {
       return;
     }
-    boolean restored = isOfAnotherHistory(update);
+    boolean restored = indicatesRestore(update);
     Set<String> changed = new LinkedHashSet<>();
     List<WatchEvent> events = new ArrayList<>(update.events());
     if (update.isListing()) {
@@ -209,7 +209,7 @@ public final class ClusterView {
         setNode(owner, present ? event.keyValue() : null, event);
       } else if (key.startsWith(keys.consumers())) {
         try {
-          Keys.Consumer consumer = keys.parseConsumer(key);
+          ClusterKeys.Consumer consumer = keys.parseConsumer(key);
           setConsumer(consumer.address(), consumer.info(), present);
           changed.add(consumer.address());
           owner = consumer.info().nodeId();
@@ -234,7 +234,7 @@ public final class ClusterView {
    * Detects a restore. If the history is unchanged, a listing reports only changes after the view's
    * revision.
    */
-  private boolean isOfAnotherHistory(WatchUpdate update) {
+  private boolean indicatesRestore(WatchUpdate update) {
     return update.isListing()
         && (update.revision() < revision
             || update.events().stream().anyMatch(event -> event.revision() <= revision));
@@ -284,10 +284,10 @@ public final class ClusterView {
    * every address, even an unused one, receives them without a lookup.
    */
   private void announce(String address) {
-    if (followed.contains(address) || listener.wantsUpdatesFor(keys.node(nodeId))) {
+    if (cachedAddresses.contains(address) || listener.wantsUpdatesFor(keys.node(nodeId))) {
       List<RegistrationInfo> all = consumersOf(address);
       if (all.isEmpty()) {
-        followed.remove(address);
+        cachedAddresses.remove(address);
       }
       if (listener.wantsUpdatesFor(address)) {
         listener.registrationsUpdated(new RegistrationUpdateEvent(address, all));

@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 final class NodeLease {
   private final Leases leases;
   private final Duration ttl;
-  private final Loop loop;
+  private final SerialExecutor loop;
   private final Runnable onGone;
 
   private @Nullable CompletableFuture<Lease> current;
 
-  NodeLease(Leases leases, Duration ttl, Loop loop, Runnable onGone) {
+  NodeLease(Leases leases, Duration ttl, SerialExecutor loop, Runnable onGone) {
     this.leases = leases;
     this.ttl = ttl;
     this.loop = loop;
@@ -41,10 +41,10 @@ final class NodeLease {
 
   /** Checks whether the failure of a call that used a lease shows that the lease is gone. */
   void onFailure(CompletableFuture<Lease> used, @Nullable Throwable failure) {
-    if (isCurrent(used) && Futures.isReason(failure, Reason.NOT_FOUND)) {
+    if (isCurrent(used) && VertxFutures.isReason(failure, Reason.NOT_FOUND)) {
       current = null;
       onGone.run();
-    } else if (Futures.isReason(failure, Reason.CLOSED)) {
+    } else if (VertxFutures.isReason(failure, Reason.CLOSED)) {
       current = null;
     }
   }
@@ -73,7 +73,7 @@ final class NodeLease {
         () -> {
           if (isCurrent(granted)) {
             scheduleRenewal(granted, lease);
-            Futures.relay(
+            VertxFutures.relay(
                 leases.renew(lease.id()), loop, (renewed, failure) -> onFailure(granted, failure));
           }
         });

@@ -79,7 +79,7 @@ public final class Serializer {
     try {
       return switch (offset < bytes.length ? bytes[offset] : 0) {
         case 'S' -> new String(bytes, start, bytes.length - start, UTF_8);
-        case 'C' -> readOwn(bytes, start);
+        case 'C' -> readClusterSerializable(bytes, start);
         case 'J' -> readJava(bytes, start);
         default -> throw new IOException("the entry was not written by a cluster manager");
       };
@@ -92,7 +92,8 @@ public final class Serializer {
     }
   }
 
-  private Object readOwn(byte[] bytes, int start) throws ReflectiveOperationException {
+  private Object readClusterSerializable(byte[] bytes, int start)
+      throws ReflectiveOperationException {
     int space = start;
     while (bytes[space] != ' ') {
       space++;
@@ -110,7 +111,7 @@ public final class Serializer {
   }
 
   private Object readJava(byte[] bytes, int start) throws IOException, ClassNotFoundException {
-    List<String> refused = new ArrayList<>();
+    List<String> rejected = new ArrayList<>();
     try (ObjectInputStream stream =
         new ObjectInputStream(new ByteArrayInputStream(bytes, start, bytes.length - start)) {
           @Override
@@ -130,7 +131,7 @@ public final class Serializer {
               status = VALUE_TYPES.checkInput(info);
             }
             if (status == Status.REJECTED && info.serialClass() != null) {
-              refused.add(info.serialClass().getTypeName());
+              rejected.add(info.serialClass().getTypeName());
             }
             return status;
           };
@@ -138,11 +139,11 @@ public final class Serializer {
       stream.setObjectInputFilter(ObjectInputFilter.merge(limits, classes));
       return stream.readObject();
     } catch (InvalidClassException e) {
-      if (refused.isEmpty()) {
+      if (rejected.isEmpty()) {
         throw e;
       }
       throw new IOException(
-          refused.get(0) + " is not allowed in shared maps by the manager's serialFilter", e);
+          rejected.get(0) + " is not allowed in shared maps by the manager's serialFilter", e);
     }
   }
 }

@@ -3,7 +3,7 @@ package io.mooring.client.vertx.internal;
 import io.mooring.client.Bytes;
 import io.mooring.client.KeyValue;
 import io.mooring.client.Put;
-import io.mooring.client.vertx.internal.Updater.Change;
+import io.mooring.client.vertx.internal.SharedDataUpdater.Change;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.shareddata.Counter;
@@ -13,10 +13,10 @@ import java.util.function.LongFunction;
 /** A counter stored as a decimal number in one key. An absent key counts as 0. */
 public final class SharedCounter implements Counter {
   private final Vertx vertx;
-  private final Updater updater;
+  private final SharedDataUpdater updater;
   private final Bytes key;
 
-  public SharedCounter(Vertx vertx, Updater updater, String key) {
+  public SharedCounter(Vertx vertx, SharedDataUpdater updater, String key) {
     this.vertx = vertx;
     this.updater = updater;
     this.key = Bytes.of(key);
@@ -24,7 +24,7 @@ public final class SharedCounter implements Counter {
 
   @Override
   public Future<Long> get() {
-    return Futures.onContext(vertx, () -> updater.read(key, key).thenApply(this::number));
+    return VertxFutures.onContext(vertx, () -> updater.read(key, key).thenApply(this::number));
   }
 
   @Override
@@ -58,7 +58,7 @@ public final class SharedCounter implements Counter {
   }
 
   private <R> Future<R> update(LongFunction<Change<R>> rule) {
-    return Futures.onContext(
+    return VertxFutures.onContext(
         vertx, () -> updater.update(key, key, seen -> rule.apply(number(seen))));
   }
 

@@ -1,6 +1,6 @@
 package io.mooring.client.vertx.internal;
 
-import static io.mooring.client.vertx.internal.Loop.LOG;
+import static io.mooring.client.vertx.internal.SerialExecutor.LOG;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
@@ -32,9 +32,9 @@ public final class SharedLocks {
   private static final long MIN_WAIT_MS = 500;
 
   private final MooringClient client;
-  private final Keys keys;
+  private final ClusterKeys keys;
   private final Duration ttl;
-  private final Loop loop;
+  private final SerialExecutor loop;
 
   /**
    * For each lock name, a future that completes once all requests so far have been granted or have
@@ -51,7 +51,7 @@ public final class SharedLocks {
   private @Nullable CompletableFuture<Session> session;
   private boolean closed;
 
-  public SharedLocks(MooringClient client, Keys keys, Duration ttl, Loop loop) {
+  public SharedLocks(MooringClient client, ClusterKeys keys, Duration ttl, SerialExecutor loop) {
     this.client = client;
     this.keys = keys;
     this.ttl = ttl;
@@ -70,7 +70,7 @@ public final class SharedLocks {
                 inTime -> {
                   long leftMs = waitMs - NANOSECONDS.toMillis(System.nanoTime() - startNs);
                   return inTime
-                      ? ask(name, timeoutMs == 0 ? 0 : Math.max(leftMs, MIN_WAIT_MS))
+                      ? requestLock(name, timeoutMs == 0 ? 0 : Math.max(leftMs, MIN_WAIT_MS))
                       : CompletableFuture.completedFuture(Optional.empty());
                 },
                 loop);
@@ -97,7 +97,7 @@ public final class SharedLocks {
     return releaseAll();
   }
 
-  private CompletableFuture<Optional<Hold>> ask(String name, long waitMs) {
+  private CompletableFuture<Optional<Hold>> requestLock(String name, long waitMs) {
     return releases
         .getOrDefault(name, DONE)
         .thenComposeAsync(released -> session(), loop)
@@ -111,7 +111,7 @@ public final class SharedLocks {
 
   private CompletableFuture<Session> session() {
     if (closed) {
-      return CompletableFuture.failedFuture(Presence.left());
+      return CompletableFuture.failedFuture(NodeKeyWriter.nodeLeftError());
     }
     if (session == null
         || session.isCompletedExceptionally()

@@ -8,7 +8,7 @@ import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.Put;
-import io.mooring.client.vertx.internal.Updater.Change;
+import io.mooring.client.vertx.internal.SharedDataUpdater.Change;
 import io.vertx.core.buffer.Buffer;
 import java.nio.ByteBuffer;
 import java.util.Objects;
@@ -30,14 +30,14 @@ public final class SharedMap<K, V> {
   static final long FOREVER = Long.MAX_VALUE;
 
   private final MooringClient client;
-  private final Updater updater;
+  private final SharedDataUpdater updater;
   private final ExpiryLeases leases;
   private final Serializer serializer;
   private final Bytes prefix;
 
   public SharedMap(
       MooringClient client,
-      Updater updater,
+      SharedDataUpdater updater,
       ExpiryLeases leases,
       Serializer serializer,
       String prefix) {
@@ -153,7 +153,7 @@ public final class SharedMap<K, V> {
             || serializer.encode(present).equals(serializer.encode(expected)));
   }
 
-  private Updater.PutSource putOf(Bytes key, V value, long ttlMs) {
+  private SharedDataUpdater.PutSource putOf(Bytes key, V value, long ttlMs) {
     if (ttlMs < 1) {
       throw new IllegalArgumentException("a TTL must be at least 1 ms: " + ttlMs);
     }
@@ -163,7 +163,7 @@ public final class SharedMap<K, V> {
     Put put = Put.of(key, Bytes.of(stored.getBytes()));
     Supplier<CompletableFuture<Put>> leased =
         () -> leases.covering(ttlMs).thenApply(id -> id == 0 ? put : put.withLease(id));
-    return new Updater.PutSource() {
+    return new SharedDataUpdater.PutSource() {
       @Override
       public <R extends @Nullable Object> CompletableFuture<R> use(
           Function<Put, CompletableFuture<R>> user) {
@@ -172,7 +172,7 @@ public final class SharedMap<K, V> {
             .thenCompose(user)
             .exceptionallyCompose(
                 failure -> {
-                  if (!Futures.isReason(Futures.cause(failure), Reason.NOT_FOUND)) {
+                  if (!VertxFutures.isReason(VertxFutures.cause(failure), Reason.NOT_FOUND)) {
                     return CompletableFuture.failedFuture(failure);
                   }
                   leases.clear();

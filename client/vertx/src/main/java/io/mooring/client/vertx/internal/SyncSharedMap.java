@@ -2,7 +2,7 @@ package io.mooring.client.vertx.internal;
 
 import static io.mooring.client.BlockingClient.await;
 
-import io.mooring.client.vertx.internal.Updater.Change;
+import io.mooring.client.vertx.internal.SharedDataUpdater.Change;
 import java.util.AbstractMap;
 import java.util.Collections;
 import java.util.HashMap;
@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SyncSharedMap<K, V> extends AbstractMap<K, V> {
   private final SharedMap<K, V> map;
-  private final Membership membership;
+  private final MembershipNotifier membership;
 
-  public SyncSharedMap(SharedMap<K, V> map, Membership membership) {
+  public SyncSharedMap(SharedMap<K, V> map, MembershipNotifier membership) {
     this.map = map;
     this.membership = membership;
   }
@@ -52,7 +52,7 @@ public final class SyncSharedMap<K, V> extends AbstractMap<K, V> {
   public Set<Entry<K, V>> entrySet() {
     // When a node leaves, Vert.x fails over every entry whose node is not in the node list. Hide
     // the entries of nodes that joined after that event, so that they are not failed over too.
-    long horizon = membership.horizon();
+    long horizon = membership.currentEventRevision();
     Map<K, V> copy = new HashMap<>();
     await(
         map.scan(

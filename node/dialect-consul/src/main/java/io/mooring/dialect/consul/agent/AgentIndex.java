@@ -8,10 +8,10 @@ import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.dialect.RegistryAccess.Reading;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
 import io.mooring.dialect.consul.agent.AgentTable.LocalId;
-import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
+import io.mooring.dialect.consul.http.ConsulRequest;
 import io.mooring.registry.web.Exchange;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -44,16 +44,16 @@ public final class AgentIndex {
   }
 
   /** Reads the catalog and brings the table up to date with it. */
-  public Future<Reading> read(Requester requester, Consistency consistency) {
+  public Future<CatalogReading> read(Requester requester, Consistency consistency) {
     return registry.read(requester, consistency).compose(reading -> catchUp(requester, reading));
   }
 
   /** Like a linearizable {@link #read}, but contacts the leader at most once per request. */
-  public Future<Reading> readCurrent(Requester requester) {
+  public Future<CatalogReading> readCurrent(Requester requester) {
     return read(requester, requester.consistency()).onSuccess(any -> requester.markCaughtUp());
   }
 
-  private Future<Reading> catchUp(Requester requester, Reading reading) {
+  private Future<CatalogReading> catchUp(Requester requester, CatalogReading reading) {
     CompletableFuture<?> building = table.catchUp(reading.view(), loop);
     if (building == null) {
       return Future.succeededFuture(reading);
@@ -77,19 +77,19 @@ public final class AgentIndex {
    * applied a registration made through another member yet, and Spring's client never recovers from
    * a spurious 404.
    */
-  Future<List<InstanceName>> find(Call call, LocalId id) {
-    Agent agent = Agent.of(call);
+  Future<List<InstanceName>> find(ConsulRequest call, LocalId id) {
+    NodeKey agent = NodeKey.of(call);
     return read(call.requester(), Consistency.LOCAL)
-        .compose(reading -> accessible(call, reading, holders(reading, agent, id)))
+        .compose(reading -> filterAccessible(call, reading, findOwners(reading, agent, id)))
         .compose(
-            names -> names.isEmpty() ? findAfterMiss(call, id) : Future.succeededFuture(names));
+            names -> names.isEmpty() ? findLinearizable(call, id) : Future.succeededFuture(names));
   }
 
   /**
    * Returns the instances that have the ID, plus the node's record if the ID names one of the
    * node's own checks.
    */
-  public List<InstanceName> holders(Reading reading, Agent agent, LocalId id) {
+  public List<InstanceName> findOwners(CatalogReading reading, NodeKey agent, LocalId id) {
     List<InstanceName> instances = table.find(agent, id);
     Instance node = NodeRecord.find(reading.view(), agent);
     if (id.kind() != LocalId.Kind.CHECK || node == null || node.check(id.text()) == null) {
@@ -98,34 +98,34 @@ public final class AgentIndex {
     return Stream.concat(instances.stream(), Stream.of(NodeRecord.keyOf(agent))).toList();
   }
 
-  private Future<List<InstanceName>> findAfterMiss(Call call, LocalId id) {
+  private Future<List<InstanceName>> findLinearizable(ConsulRequest call, LocalId id) {
     return readCurrent(call.requester())
         .compose(
             reading ->
-                accessible(call, reading, holders(reading, Agent.of(call), id))
+                filterAccessible(call, reading, findOwners(reading, NodeKey.of(call), id))
                     .compose(
                         names ->
                             names.isEmpty()
-                                ? refuseUnknown(call, reading, id)
+                                ? failUnknownId(call, reading, id)
                                 : Future.succeededFuture(names)));
   }
 
-  private <T> Future<T> refuseUnknown(Call call, Reading reading, LocalId id) {
+  private <T> Future<T> failUnknownId(ConsulRequest call, CatalogReading reading, LocalId id) {
     boolean elsewhere =
-        table.findAtAnyAgent(call.namespace(), id).stream()
-            .anyMatch(name -> mayRead(reading, name));
+        table.findOnAnyNode(call.namespace(), id).stream().anyMatch(name -> mayRead(reading, name));
     String hint =
         elsewhere ? ". This ID was registered from another address; see --consul-nodes=shared" : "";
     return requireWriteOfAnyInstance(call)
         .compose(
-            allowed -> Future.failedFuture(Exchange.error(Code.NOT_FOUND, unknownText(id) + hint)));
+            allowed ->
+                Future.failedFuture(Exchange.error(Code.NOT_FOUND, unknownIdMessage(id) + hint)));
   }
 
   /**
    * Returns the 404 message for an unknown ID. Some clients re-register based on the status code,
    * and others match the wording of older Consul servers.
    */
-  static String unknownText(LocalId id) {
+  static String unknownIdMessage(LocalId id) {
     String quoted = "\"" + id.text() + "\"";
     return switch (id.kind()) {
       case SERVICE -> "Unknown service ID " + quoted;
@@ -138,18 +138,18 @@ public final class AgentIndex {
    * Fails unless the caller may write at least one instance in the namespace, so that a caller with
    * no such permission gets a permission error regardless of the ID it names.
    */
-  public Future<?> requireWriteOfAnyInstance(Call call) {
+  public Future<?> requireWriteOfAnyInstance(ConsulRequest call) {
     Keys instances = Keys.prefix(call.namespace().keys().serving());
     return registry.store().requireWriteOfAny(call.requester(), instances);
   }
 
   /** Filters {@code names} to the instances that the caller may read or write. */
-  public Future<List<InstanceName>> accessible(
-      Call call, Reading reading, List<InstanceName> names) {
+  public Future<List<InstanceName>> filterAccessible(
+      ConsulRequest call, CatalogReading reading, List<InstanceName> names) {
     if (names.stream().allMatch(name -> mayRead(reading, name))) {
       return Future.succeededFuture(names);
     }
-    return writable(call, names)
+    return filterWritable(call, names)
         .map(
             writable ->
                 names.stream()
@@ -158,7 +158,7 @@ public final class AgentIndex {
   }
 
   /** Filters {@code names} to the instances that the caller may write. */
-  public Future<List<InstanceName>> writable(Call call, List<InstanceName> names) {
+  public Future<List<InstanceName>> filterWritable(ConsulRequest call, List<InstanceName> names) {
     List<? extends Future<?>> checks =
         names.stream()
             .map(name -> registry.instances().requireWrite(call.requester(), name))
@@ -173,8 +173,8 @@ public final class AgentIndex {
                     .toList());
   }
 
-  private static boolean mayRead(Reading reading, InstanceName name) {
+  private static boolean mayRead(CatalogReading reading, InstanceName name) {
     Instance instance = reading.view().instance(name);
-    return instance != null && reading.selection().has(instance);
+    return instance != null && reading.selection().matches(instance);
   }
 }

@@ -6,12 +6,12 @@ import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.dialect.RegistryAccess.Named;
-import io.mooring.dialect.RegistryAccess.Reading;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
+import io.mooring.dialect.RegistryAccess.NamedInstance;
 import io.mooring.dialect.consul.agent.AgentTable.LocalId;
-import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
 import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.ConsulRequest;
 import io.mooring.dialect.consul.http.Filter;
 import io.mooring.dialect.consul.http.JsonParts;
 import io.mooring.registry.web.Exchange;
@@ -35,14 +35,14 @@ public final class AgentReads {
   private final DialectLoop loop;
   private final AgentIndex index;
   private final JsonParts json;
-  private final RecentNotes notes;
+  private final CheckOutputCache notes;
 
   public AgentReads(
       RegistryAccess registry,
       DialectLoop loop,
       AgentIndex index,
       JsonParts json,
-      RecentNotes notes) {
+      CheckOutputCache notes) {
     this.registry = registry;
     this.loop = loop;
     this.index = index;
@@ -62,12 +62,16 @@ public final class AgentReads {
    * Selected instances on the caller's node. They are converted to entries again on every call to
    * {@link #stream}.
    */
-  private record Entries(Reading reading, List<InstanceName> names, Call call, RecentNotes notes) {
+  private record Entries(
+      CatalogReading reading,
+      List<InstanceName> names,
+      ConsulRequest call,
+      CheckOutputCache notes) {
 
     NodeEntry node() {
-      InstanceName key = NodeRecord.keyOf(Agent.of(call));
+      InstanceName key = NodeRecord.keyOf(NodeKey.of(call));
       return NodeEntry.ofCaller(call, reading)
-          .withChecks(check -> notes.newest(reading.view(), key, check));
+          .withChecks(check -> notes.withLatestOutput(reading.view(), key, check));
     }
 
     Stream<ServiceEntry> stream() {
@@ -76,45 +80,47 @@ public final class AgentReads {
 
     private @Nullable ServiceEntry entryOf(InstanceName name) {
       Instance instance = reading.view().instance(name);
-      if (instance == null || !reading.selection().has(instance)) {
+      if (instance == null || !reading.selection().matches(instance)) {
         return null;
       }
       return ServiceEntry.of(
-              new Named(name.service(), instance), reading, call.settings().datacenter())
-          .withChecks(check -> notes.newest(reading.view(), name, check));
+              new NamedInstance(name.service(), instance), reading, call.settings().datacenter())
+          .withChecks(check -> notes.withLatestOutput(reading.view(), name, check));
     }
   }
 
   /** Selects instances on the caller's node, and encodes the response off the event loop. */
   private Future<HttpReply> serve(
-      Call call, Function<Agent, List<InstanceName>> select, Function<Entries, HttpReply> encode) {
+      ConsulRequest call,
+      Function<NodeKey, List<InstanceName>> select,
+      Function<Entries, HttpReply> encode) {
     // A Consul agent serves these reads without a leader, so fall back to a local read.
     Consistency consistency =
         registry.leaderId() == 0 ? Consistency.LOCAL : Consistency.LINEARIZABLE;
     return index
         .read(call.requester(), consistency)
-        .map(reading -> new Entries(reading, select.apply(Agent.of(call)), call, notes))
+        .map(reading -> new Entries(reading, select.apply(NodeKey.of(call)), call, notes))
         .compose(entries -> loop.offLoop(() -> encode.apply(entries)));
   }
 
   private Future<HttpReply> serveOne(
-      Call call, String id, HttpReply unknown, Function<ServiceEntry, HttpReply> encode) {
+      ConsulRequest call, String id, HttpReply unknown, Function<ServiceEntry, HttpReply> encode) {
     return serve(
         call,
         agent -> index.table().find(agent, LocalId.ofService(id)),
         entries -> entries.stream().findAny().map(encode).orElse(unknown));
   }
 
-  private Future<HttpReply> services(Call call) {
-    return mapBy(
+  private Future<HttpReply> services(ConsulRequest call) {
+    return serveMapById(
         "ID",
         call,
         ServiceEntry.SAMPLE.serviceJson(),
         entries -> entries.stream().map(ServiceEntry::serviceJson));
   }
 
-  private Future<HttpReply> checks(Call call) {
-    return mapBy(
+  private Future<HttpReply> checks(ConsulRequest call) {
+    return serveMapById(
         "CheckID",
         call,
         ServiceEntry.SAMPLE.checksJson().findFirst().orElseThrow(),
@@ -124,19 +130,22 @@ public final class AgentReads {
                 entries.stream().flatMap(ServiceEntry::checksJson)));
   }
 
-  private Future<HttpReply> mapBy(
-      String idField, Call call, JsonObject sample, Function<Entries, Stream<JsonObject>> shape) {
+  private Future<HttpReply> serveMapById(
+      String idField,
+      ConsulRequest call,
+      JsonObject sample,
+      Function<Entries, Stream<JsonObject>> shape) {
     Predicate<JsonObject> filter =
         Filter.parse(call.text("filter"), sample, call.exchange()::reserve);
     return serve(
         call,
-        index.table()::allOf,
+        index.table()::instancesOf,
         entries ->
             JsonParts.object(List.of(json.fieldsBy(idField, shape.apply(entries).filter(filter)))));
   }
 
-  private Future<HttpReply> service(Call call) {
-    String id = call.requiredRest("service ID");
+  private Future<HttpReply> service(ConsulRequest call) {
+    String id = call.requiredPathSuffix("service ID");
     if (call.has("hash")) {
       throw Exchange.invalid(
           "hash-based blocking queries are not supported; use health/service with an index");
@@ -152,9 +161,9 @@ public final class AgentReads {
         });
   }
 
-  private Future<HttpReply> healthById(Call call) {
-    String id = call.requiredRest("service ID");
-    boolean asText = wantsText(call);
+  private Future<HttpReply> healthById(ConsulRequest call) {
+    String id = call.requiredPathSuffix("service ID");
+    boolean asText = wantsPlainText(call);
     return serveOne(
         call,
         id,
@@ -165,14 +174,14 @@ public final class AgentReads {
                 : HttpReply.json(statusOf(entry.state()), aggregated(entry)));
   }
 
-  private Future<HttpReply> healthByName(Call call) {
-    String name = call.requiredRest("service name");
-    boolean asText = wantsText(call);
-    String segment = RegistryAccess.segment(name);
+  private Future<HttpReply> healthByName(ConsulRequest call) {
+    String name = call.requiredPathSuffix("service name");
+    boolean asText = wantsPlainText(call);
+    String segment = RegistryAccess.escapeSegment(name);
     return serve(
         call,
         agent ->
-            index.table().allOf(agent).stream()
+            index.table().instancesOf(agent).stream()
                 .filter(instance -> instance.service().name().equalsIgnoreCase(segment))
                 .toList(),
         entries -> {
@@ -187,7 +196,7 @@ public final class AgentReads {
         });
   }
 
-  private static boolean wantsText(Call call) {
+  private static boolean wantsPlainText(ConsulRequest call) {
     return call.text("format").equals("text")
         || call.exchange().header("Accept").equals("text/plain");
   }

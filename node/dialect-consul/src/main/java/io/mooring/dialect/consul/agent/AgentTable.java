@@ -10,7 +10,7 @@ import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.dialect.DialectLoop;
-import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.consul.http.ConsulRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 public final class AgentTable {
 
   /** A node in a namespace, which is the scope of service and check IDs. */
-  public record Agent(Namespace namespace, String node) {
-    public static Agent of(Call call) {
-      return new Agent(call.namespace(), call.node());
+  public record NodeKey(Namespace namespace, String node) {
+    public static NodeKey of(ConsulRequest call) {
+      return new NodeKey(call.namespace(), call.node());
     }
   }
 
@@ -58,9 +58,9 @@ public final class AgentTable {
   }
 
   /** The instances on one node. */
-  private static final class Ids {
-    private final Holders services = new Holders();
-    private final Holders checks = new Holders();
+  private static final class NodeInstances {
+    private final InstancesById services = new InstancesById();
+    private final InstancesById checks = new InstancesById();
 
     /** The node's address, taken from the most recently added instance. */
     private String address = "";
@@ -71,7 +71,7 @@ public final class AgentTable {
   }
 
   /** Maps IDs of one kind to instances, most recently added first. */
-  private static final class Holders {
+  private static final class InstancesById {
     private final Map<String, List<InstanceName>> byId = new TreeMap<>();
 
     List<InstanceName> of(String id) {
@@ -101,7 +101,7 @@ public final class AgentTable {
     }
   }
 
-  private Map<Agent, Ids> agents = new HashMap<>();
+  private Map<NodeKey, NodeInstances> agents = new HashMap<>();
   private @Nullable CatalogueCursor cursor;
 
   /**
@@ -119,32 +119,32 @@ public final class AgentTable {
       cursor = loop.cursor();
     }
     if (built.isDone()) {
-      cursor.deliver(view, new Follower(loop));
+      cursor.deliver(view, new ChangeApplier(loop));
     }
     return built.isDone() && !built.isCompletedExceptionally() ? null : built;
   }
 
-  public synchronized List<InstanceName> find(Agent agent, LocalId id) {
-    Ids ids = agents.get(agent);
+  public synchronized List<InstanceName> find(NodeKey agent, LocalId id) {
+    NodeInstances ids = agents.get(agent);
     return ids == null ? List.of() : ids.find(id);
   }
 
   /** Returns the node's instances, sorted by service ID. */
-  public synchronized List<InstanceName> allOf(Agent agent) {
-    Ids ids = agents.get(agent);
+  public synchronized List<InstanceName> instancesOf(NodeKey agent) {
+    NodeInstances ids = agents.get(agent);
     return ids == null ? List.of() : ids.services.all();
   }
 
   /** Returns whether the node has any instances. */
-  public synchronized boolean has(Agent agent) {
+  public synchronized boolean hasInstances(NodeKey agent) {
     return agents.containsKey(agent);
   }
 
   /**
    * Returns the node address recorded in the node's instances, or an empty string if it has none.
    */
-  public synchronized String addressOf(Agent agent) {
-    Ids ids = agents.get(agent);
+  public synchronized String addressOf(NodeKey agent) {
+    NodeInstances ids = agents.get(agent);
     return ids == null ? "" : ids.address;
   }
 
@@ -158,29 +158,29 @@ public final class AgentTable {
   }
 
   /** Returns the instances that have the ID on any node in the namespace. */
-  synchronized List<InstanceName> findAtAnyAgent(Namespace namespace, LocalId id) {
+  synchronized List<InstanceName> findOnAnyNode(Namespace namespace, LocalId id) {
     return agents.entrySet().stream()
         .filter(agent -> agent.getKey().namespace().equals(namespace))
         .flatMap(agent -> agent.getValue().find(id).stream())
         .toList();
   }
 
-  private synchronized void replace(Map<Agent, Ids> table) {
+  private synchronized void replace(Map<NodeKey, NodeInstances> table) {
     agents = table;
   }
 
   /** Applies catalog changes to the table. Called with the table's lock held. */
-  private final class Follower implements CatalogueCursor.Follower {
+  private final class ChangeApplier implements CatalogueCursor.ChangeConsumer {
     private final DialectLoop loop;
 
-    Follower(DialectLoop loop) {
+    ChangeApplier(DialectLoop loop) {
       this.loop = loop;
     }
 
     @Override
     public void reset(CatalogueView view) {
       built =
-          loop.offLoop(() -> tableOf(view))
+          loop.offLoop(() -> buildTable(view))
               .toCompletionStage()
               .thenAccept(AgentTable.this::replace)
               .toCompletableFuture();
@@ -193,8 +193,8 @@ public final class AgentTable {
     }
   }
 
-  private static Map<Agent, Ids> tableOf(CatalogueView view) {
-    Map<Agent, Ids> table = new HashMap<>();
+  private static Map<NodeKey, NodeInstances> buildTable(CatalogueView view) {
+    Map<NodeKey, NodeInstances> table = new HashMap<>();
     for (Service service : view.allServices()) {
       for (Instance instance : service.allInstances()) {
         add(table, service.fullName(), instance);
@@ -203,14 +203,15 @@ public final class AgentTable {
     return table;
   }
 
-  private static void add(Map<Agent, Ids> table, ServiceName service, @Nullable Instance instance) {
-    if (instance == null || !ConsulDetails.isConsuls(instance)) {
+  private static void add(
+      Map<NodeKey, NodeInstances> table, ServiceName service, @Nullable Instance instance) {
+    if (instance == null || !ConsulDetails.isConsulInstance(instance)) {
       return;
     }
     ConsulDetails details = ConsulDetails.of(instance);
     InstanceName name = new InstanceName(service, instance.id());
-    Agent agent = new Agent(service.namespace(), details.node().name());
-    Ids ids = table.computeIfAbsent(agent, any -> new Ids());
+    NodeKey agent = new NodeKey(service.namespace(), details.node().name());
+    NodeInstances ids = table.computeIfAbsent(agent, any -> new NodeInstances());
     ids.services.add(details.id(), name);
     ids.address = details.node().address();
     for (HealthCheck check : instance.checks()) {
@@ -219,13 +220,13 @@ public final class AgentTable {
   }
 
   private void remove(ServiceName service, @Nullable Instance instance) {
-    if (instance == null || !ConsulDetails.isConsuls(instance)) {
+    if (instance == null || !ConsulDetails.isConsulInstance(instance)) {
       return;
     }
     ConsulDetails details = ConsulDetails.of(instance);
     InstanceName name = new InstanceName(service, instance.id());
-    Agent agent = new Agent(service.namespace(), details.node().name());
-    Ids ids = agents.getOrDefault(agent, new Ids());
+    NodeKey agent = new NodeKey(service.namespace(), details.node().name());
+    NodeInstances ids = agents.getOrDefault(agent, new NodeInstances());
     ids.services.remove(details.id(), name);
     for (HealthCheck check : instance.checks()) {
       ids.checks.remove(check.id(), name);

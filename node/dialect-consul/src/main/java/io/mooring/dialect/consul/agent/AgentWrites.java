@@ -4,23 +4,23 @@ import static io.mooring.registry.web.HttpTraffic.Type.RENEWAL;
 
 import io.mooring.api.error.Code;
 import io.mooring.catalogue.CatalogueView;
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.dialect.InstanceAccess;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.dialect.RegistryAccess.Reading;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
 import io.mooring.dialect.consul.agent.AgentTable.LocalId;
+import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
 import io.mooring.dialect.consul.agent.ServiceDefinition.OtherChecks;
-import io.mooring.dialect.consul.http.Call;
 import io.mooring.dialect.consul.http.ConsulApi;
 import io.mooring.dialect.consul.http.ConsulLimits;
+import io.mooring.dialect.consul.http.ConsulRequest;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
@@ -50,10 +50,10 @@ public final class AgentWrites {
   private final InstanceAccess instances;
   private final AgentIndex index;
   private final NodeWrites nodes;
-  private final RecentNotes notes;
+  private final CheckOutputCache notes;
 
   public AgentWrites(
-      RegistryAccess registry, AgentIndex index, NodeWrites nodes, RecentNotes notes) {
+      RegistryAccess registry, AgentIndex index, NodeWrites nodes, CheckOutputCache notes) {
     this.registry = registry;
     this.nodes = nodes;
     this.notes = notes;
@@ -65,8 +65,8 @@ public final class AgentWrites {
     int bodyBytes = ConsulLimits.DEFINITION_BYTES;
     api.add("PUT", "agent/service/register", this::register).body(bodyBytes);
     api.add("PUT", "agent/service/deregister/", this::deregister);
-    api.add("PUT", "agent/service/maintenance/", this::maintenance);
-    api.add("PUT", "agent/maintenance", this::maintenanceOfNode);
+    api.add("PUT", "agent/service/maintenance/", this::setServiceMaintenance);
+    api.add("PUT", "agent/maintenance", this::setNodeMaintenance);
     api.add("PUT", "agent/check/register", this::registerCheck).body(bodyBytes);
     api.add("PUT", "agent/check/deregister/", this::deregisterCheck);
     api.add("PUT", "agent/check/pass/", call -> heartbeat(call, State.PASSING, call.text("note")))
@@ -80,21 +80,21 @@ public final class AgentWrites {
 
   // Services.
 
-  private Future<HttpReply> register(Call call) {
-    ConsulDetails.Node node = new ConsulDetails.Node(call.node(), call.exchange().caller());
+  private Future<HttpReply> register(ConsulRequest call) {
+    ConsulDetails.Node node = new ConsulDetails.Node(call.node(), call.exchange().callerAddress());
     ServiceDefinition sent = ServiceDefinition.ofAgent(call.body(), node);
     OtherChecks otherChecks =
         call.isTrue("replace-existing-checks") ? OtherChecks.REMOVE : OtherChecks.KEEP;
-    return store(call, sent, otherChecks, view -> nodes.followCaller(call, view)).map(DONE);
+    return store(call, sent, otherChecks, view -> nodes.updateCallerAddress(call, view)).map(DONE);
   }
 
   /** Adds or replaces a service on the node named in its definition. */
-  public Future<?> store(Call call, ServiceDefinition sent, OtherChecks otherChecks) {
+  public Future<?> store(ConsulRequest call, ServiceDefinition sent, OtherChecks otherChecks) {
     return store(call, sent, otherChecks, view -> Future.succeededFuture());
   }
 
   private Future<?> store(
-      Call call,
+      ConsulRequest call,
       ServiceDefinition sent,
       OtherChecks otherChecks,
       Function<CatalogueView, Future<?>> prepareNode) {
@@ -107,7 +107,7 @@ public final class AgentWrites {
             reading ->
                 instances
                     .resolve(call.requester(), spelled)
-                    .compose(name -> takeChecks(call, reading, sent, name).map(name)))
+                    .compose(name -> takeOverChecks(call, reading, sent, name).map(name)))
         .compose(name -> storeAs(call, sent, name, otherChecks));
   }
 
@@ -117,13 +117,13 @@ public final class AgentWrites {
    * a rejected request removes nothing.
    */
   private Future<?> storeAs(
-      Call call, ServiceDefinition sent, InstanceName name, OtherChecks otherChecks) {
-    Agent agent = new Agent(call.namespace(), sent.details().node().name());
+      ConsulRequest call, ServiceDefinition sent, InstanceName name, OtherChecks otherChecks) {
+    NodeKey agent = new NodeKey(call.namespace(), sent.details().node().name());
     List<InstanceName> formerNames =
         index.table().find(agent, LocalId.ofService(sent.details().id())).stream()
             .filter(other -> !other.equals(name))
             .toList();
-    AtomicReference<@Nullable Draft> renamed = new AtomicReference<>();
+    AtomicReference<@Nullable InstanceDraft> renamed = new AtomicReference<>();
     InstanceRegistrar.Update remember =
         own -> {
           renamed.set(own);
@@ -131,49 +131,51 @@ public final class AgentWrites {
         };
     InstanceRegistrar.Registration registration =
         earlier -> {
-          Draft other = renamed.get();
-          return onItsNode(
+          InstanceDraft other = renamed.get();
+          return withNodeEffects(
               sent,
               earlier == null ? other : earlier,
               earlier == null && other != null
                   ? sent.toDraftAfterRename(name, other, otherChecks)
                   : sent.toDraft(name, earlier, otherChecks));
         };
-    return forAll(formerNames, former -> instances.update(call.requester(), former, remember))
+    return writeAll(formerNames, former -> instances.update(call.requester(), former, remember))
         .compose(read -> instances.register(call.requester(), name, List.of(), registration))
-        .compose(stored -> forAll(formerNames, former -> remove(call, former)));
+        .compose(stored -> writeAll(formerNames, former -> remove(call, former)));
   }
 
   /**
    * Applies the node's effects before the instance is stored, so that an instance on a failing node
    * is never up, even briefly.
    */
-  private Draft onItsNode(ServiceDefinition sent, @Nullable Draft earlier, Draft instance) {
-    Agent agent = new Agent(instance.name().service().namespace(), sent.details().node().name());
+  private InstanceDraft withNodeEffects(
+      ServiceDefinition sent, @Nullable InstanceDraft earlier, InstanceDraft instance) {
+    NodeKey agent =
+        new NodeKey(instance.name().service().namespace(), sent.details().node().name());
     CatalogueView view = registry.view();
     NodeEffects effects =
-        earlier != null && NodeRecord.mayBeLeftOut(view, agent)
+        earlier != null && NodeRecord.mayBeOmitted(view, agent)
             ? NodeEffects.storedIn(earlier)
             : NodeEffects.of(view, agent);
     return effects.isNone() ? instance : effects.applyTo(instance);
   }
 
-  private Future<?> takeChecks(
-      Call call, Reading reading, ServiceDefinition sent, InstanceName name) {
-    Agent agent = new Agent(call.namespace(), sent.details().node().name());
-    Successor successor = new Successor(name, Draft.endpoint(sent.endpoint()));
+  private Future<?> takeOverChecks(
+      ConsulRequest call, CatalogReading reading, ServiceDefinition sent, InstanceName name) {
+    NodeKey agent = new NodeKey(call.namespace(), sent.details().node().name());
+    Successor successor = new Successor(name, InstanceDraft.endpoint(sent.endpoint()));
     return Future.all(
         sent.checks().stream()
-            .map(check -> takeFromPredecessors(call, reading, agent, check.id(), successor))
+            .map(check -> takeOverCheck(call, reading, agent, check.id(), successor))
             .toList());
   }
 
-  private Future<HttpReply> deregister(Call call) {
-    LocalId id = LocalId.ofService(call.requiredRest("service ID"));
-    return apply(call, id, name -> remove(call, name));
+  private Future<HttpReply> deregister(ConsulRequest call) {
+    LocalId id = LocalId.ofService(call.requiredPathSuffix("service ID"));
+    return applyById(call, id, name -> remove(call, name));
   }
 
-  private Future<Boolean> remove(Call call, InstanceName name) {
+  private Future<Boolean> remove(ConsulRequest call, InstanceName name) {
     return instances.update(call.requester(), name, own -> null);
   }
 
@@ -181,34 +183,34 @@ public final class AgentWrites {
    * Enables or disables service maintenance mode. It is implemented as a drain, so disabling it
    * also removes an operator's drain.
    */
-  private Future<HttpReply> maintenance(Call call) {
-    boolean enable = enables(call);
-    LocalId id = LocalId.ofService(call.requiredRest("service ID"));
+  private Future<HttpReply> setServiceMaintenance(ConsulRequest call) {
+    boolean enable = parseEnable(call);
+    LocalId id = LocalId.ofService(call.requiredPathSuffix("service ID"));
     if (!enable) {
-      return apply(call, id, name -> undrain(call, name));
+      return applyById(call, id, name -> undrain(call, name));
     }
     String reason = call.text("reason").isEmpty() ? DEFAULT_REASON : call.text("reason");
-    return apply(
+    return applyById(
         call,
         id,
-        name -> instances.update(call.requester(), name, own -> inMaintenance(own, reason)));
+        name -> instances.update(call.requester(), name, own -> withMaintenance(own, reason)));
   }
 
-  private static boolean enables(Call call) {
+  private static boolean parseEnable(ConsulRequest call) {
     if (call.text("enable").isEmpty()) {
       throw Exchange.invalid("Missing value for enable");
     }
     return call.isTrue("enable");
   }
 
-  private Future<HttpReply> maintenanceOfNode(Call call) {
-    return enables(call)
+  private Future<HttpReply> setNodeMaintenance(ConsulRequest call) {
+    return parseEnable(call)
         ? nodes.beginMaintenance(call, call.text("reason")).map(DONE)
-        : nodes.removeCheck(call, Agent.of(call), NodeRecord.MAINTENANCE).map(DONE);
+        : nodes.removeCheck(call, NodeKey.of(call), NodeRecord.MAINTENANCE).map(DONE);
   }
 
   /** Puts the instance in maintenance mode. As in Consul, an existing reason is kept. */
-  private static Draft inMaintenance(Draft own, String reason) {
+  private static InstanceDraft withMaintenance(InstanceDraft own, String reason) {
     ConsulDetails details = ConsulDetails.of(own);
     String first = details.maintenance().isEmpty() ? reason : details.maintenance();
     return details.withMaintenance(first).writeTo(own);
@@ -218,12 +220,12 @@ public final class AgentWrites {
    * Ends service maintenance mode. As in Consul, this succeeds even if the node remains in
    * maintenance mode.
    */
-  private Future<Boolean> undrain(Call call, InstanceName name) {
+  private Future<Boolean> undrain(ConsulRequest call, InstanceName name) {
     return instances
         .undrain(call.requester(), name)
         .map(
             outcome -> {
-              if (outcome.byProgram()) {
+              if (outcome.byApplication()) {
                 throw Exchange.invalid(
                     "Cannot disable maintenance mode: the instance is marked as drained in its own"
                         + " registration");
@@ -234,21 +236,21 @@ public final class AgentWrites {
 
   // Checks.
 
-  private Future<HttpReply> registerCheck(Call call) {
+  private Future<HttpReply> registerCheck(ConsulRequest call) {
     Fields body = call.body();
     if (!body.isSet("Name")) {
       throw Exchange.invalid("Missing check name");
     }
     String id = body.text("ID", body.text("CheckID", body.text("Name")));
-    CheckDefinition sent = CheckDefinition.ofAgent(body, id, call.exchange().caller());
+    CheckDefinition sent = CheckDefinition.ofAgent(body, id, call.exchange().callerAddress());
     if (!body.isSet("ServiceID")) {
       return nodes.addCheck(call, sent).map(DONE);
     }
-    return apply(
+    return applyById(
         call, LocalId.ofService(body.text("ServiceID")), name -> addCheck(call, name, sent));
   }
 
-  private Future<Boolean> addCheck(Call call, InstanceName name, CheckDefinition sent) {
+  private Future<Boolean> addCheck(ConsulRequest call, InstanceName name, CheckDefinition sent) {
     return instances
         .admit(call.requester(), name, List.of(sent.check()))
         .compose(admitted -> index.readCurrent(call.requester()))
@@ -259,12 +261,12 @@ public final class AgentWrites {
                 return Future.succeededFuture();
               }
               Successor successor = new Successor(name, owner.endpoint());
-              return takeFromPredecessors(call, reading, Agent.of(call), sent.id(), successor);
+              return takeOverCheck(call, reading, NodeKey.of(call), sent.id(), successor);
             })
         .compose(taken -> instances.update(call.requester(), name, own -> withCheck(own, sent)));
   }
 
-  public static Draft withCheck(Draft own, CheckDefinition sent) {
+  public static InstanceDraft withCheck(InstanceDraft own, CheckDefinition sent) {
     sent.addTo(own, own.check(sent.id()));
     return ConsulDetails.of(own).withLabels(Map.of(sent.id(), sent.label())).writeTo(own);
   }
@@ -276,7 +278,7 @@ public final class AgentWrites {
      * Returns whether {@code other} is a previous run of this instance. Only one process can own a
      * port, so another instance of the same service at the same endpoint must be one.
      */
-    boolean follows(InstanceName other, @Nullable Instance instance) {
+    boolean supersedes(InstanceName other, @Nullable Instance instance) {
       return instance != null
           && !other.equals(name)
           && other.service().equals(name.service())
@@ -289,12 +291,18 @@ public final class AgentWrites {
    * Removes the check from previous runs of the instance. Otherwise, an application that restarts
    * under a new ID would keep its old registration alive with its heartbeats.
    */
-  private Future<?> takeFromPredecessors(
-      Call call, Reading reading, Agent agent, String checkId, Successor successor) {
+  private Future<?> takeOverCheck(
+      ConsulRequest call,
+      CatalogReading reading,
+      NodeKey agent,
+      String checkId,
+      Successor successor) {
     return Future.all(
         index.table().find(agent, LocalId.ofCheck(checkId)).stream()
-            .filter(holder -> successor.follows(holder, reading.view().instance(holder)))
-            .map(holder -> instances.update(call.requester(), holder, own -> giveUp(own, checkId)))
+            .filter(holder -> successor.supersedes(holder, reading.view().instance(holder)))
+            .map(
+                holder ->
+                    instances.update(call.requester(), holder, own -> surrenderCheck(own, checkId)))
             .toList());
   }
 
@@ -302,47 +310,49 @@ public final class AgentWrites {
    * Removes the check from a previous run. If it was the only check and had a TTL or probe, returns
    * null to deregister the instance, which would otherwise pass indefinitely.
    */
-  private static @Nullable Draft giveUp(Draft own, String checkId) {
+  private static @Nullable InstanceDraft surrenderCheck(InstanceDraft own, String checkId) {
     HealthCheck lost = own.check(checkId);
     long checkCount = own.checks().stream().filter(it -> !NodeEffects.isMirror(it)).count();
-    if (lost != null && CheckDefinition.isLive(lost) && checkCount == 1) {
+    if (lost != null && CheckDefinition.hasTtlOrProbe(lost) && checkCount == 1) {
       return null;
     }
     return withoutCheck(own, checkId);
   }
 
-  private Future<HttpReply> deregisterCheck(Call call) {
-    String id = call.requiredRest("check ID");
+  private Future<HttpReply> deregisterCheck(ConsulRequest call) {
+    String id = call.requiredPathSuffix("check ID");
     if (id.startsWith(ServiceEntry.MAINTENANCE_PREFIX)) {
       String serviceId = id.substring(ServiceEntry.MAINTENANCE_PREFIX.length());
-      return apply(call, LocalId.ofService(serviceId), name -> undrain(call, name));
+      return applyById(call, LocalId.ofService(serviceId), name -> undrain(call, name));
     }
-    return apply(call, LocalId.ofCheck(id), name -> removeCheck(call, Agent.of(call), name, id));
+    return applyById(
+        call, LocalId.ofCheck(id), name -> removeCheck(call, NodeKey.of(call), name, id));
   }
 
-  public Future<Boolean> removeCheck(Call call, Agent agent, InstanceName name, String checkId) {
+  public Future<Boolean> removeCheck(
+      ConsulRequest call, NodeKey agent, InstanceName name, String checkId) {
     if (name.service().ofNodes()) {
       return nodes.removeCheck(call, agent, checkId);
     }
     return instances.update(call.requester(), name, own -> withoutCheck(own, checkId));
   }
 
-  private static Draft withoutCheck(Draft own, String checkId) {
+  private static InstanceDraft withoutCheck(InstanceDraft own, String checkId) {
     return ConsulDetails.of(own).writeTo(own.removeCheck(checkId));
   }
 
-  private Future<HttpReply> updateCheck(Call call) {
+  private Future<HttpReply> updateCheck(ConsulRequest call) {
     Fields body = call.body();
     return heartbeat(call, CheckDefinition.parseState(body.text("Status")), body.text("Output"));
   }
 
   /**
    * Renews a TTL check. This rarely needs a write unless the status changes; see {@link
-   * RecentNotes}.
+   * CheckOutputCache}.
    */
-  private Future<HttpReply> heartbeat(Call call, State state, String output) {
-    String id = call.requiredRest("check ID");
-    return apply(
+  private Future<HttpReply> heartbeat(ConsulRequest call, State state, String output) {
+    String id = call.requiredPathSuffix("check ID");
+    return applyById(
         call,
         LocalId.ofCheck(id),
         name -> {
@@ -353,9 +363,11 @@ public final class AgentWrites {
                       .compose(
                           found ->
                               found
-                                  ? keepNote(call, name, id, output).map(true)
+                                  ? recordOutput(call, name, id, output).map(true)
                                   : Future.succeededFuture(false));
-          return name.service().ofNodes() ? nodes.withEffects(Agent.of(call), renew) : renew.get();
+          return name.service().ofNodes()
+              ? nodes.withEffects(NodeKey.of(call), renew)
+              : renew.get();
         });
   }
 
@@ -363,7 +375,8 @@ public final class AgentWrites {
    * Records the heartbeat's output, and stores it if that is due. A failure to store it is ignored,
    * because the heartbeat has already taken effect.
    */
-  private Future<?> keepNote(Call call, InstanceName name, String checkId, String note) {
+  private Future<?> recordOutput(
+      ConsulRequest call, InstanceName name, String checkId, String note) {
     if (!notes.offer(registry.view(), name, checkId, note, registry.unixMs())) {
       return Future.succeededFuture();
     }
@@ -373,7 +386,7 @@ public final class AgentWrites {
             name,
             own -> {
               HealthCheck check = own.check(checkId);
-              return check == null ? own : own.put(check.with(check.state(), note));
+              return check == null ? own : own.put(check.withResult(check.state(), note));
             })
         .otherwiseEmpty();
   }
@@ -385,8 +398,8 @@ public final class AgentWrites {
    * @param write returns false if it did not find its target; if no write does, the request fails
    *     with 404
    */
-  private Future<HttpReply> apply(
-      Call call, LocalId id, Function<InstanceName, Future<Boolean>> write) {
+  private Future<HttpReply> applyById(
+      ConsulRequest call, LocalId id, Function<InstanceName, Future<Boolean>> write) {
     long knownRevision = registry.view().revision();
     return index
         .find(call, id)
@@ -397,11 +410,12 @@ public final class AgentWrites {
                         found ->
                             registry.view().revision() == knownRevision
                                 ? Future.succeededFuture(found)
-                                : applyToOthers(call, id, names, write).map(more -> found || more)))
+                                : applyToNewlyFound(call, id, names, write)
+                                    .map(more -> found || more)))
         .map(
             found -> {
               if (!found) {
-                throw Exchange.error(Code.NOT_FOUND, AgentIndex.unknownText(id));
+                throw Exchange.error(Code.NOT_FOUND, AgentIndex.unknownIdMessage(id));
               }
               return DONE;
             });
@@ -412,30 +426,31 @@ public final class AgentWrites {
    * them, so that the caller gets the permission error.
    */
   private Future<Boolean> applyToAll(
-      Call call, List<InstanceName> names, Function<InstanceName, Future<Boolean>> write) {
+      ConsulRequest call, List<InstanceName> names, Function<InstanceName, Future<Boolean>> write) {
     if (names.size() == 1) {
       return write.apply(names.get(0));
     }
     return index
-        .writable(call, names)
-        .compose(writable -> forAll(writable.isEmpty() ? names : writable, write));
+        .filterWritable(call, names)
+        .compose(writable -> writeAll(writable.isEmpty() ? names : writable, write));
   }
 
-  private Future<Boolean> applyToOthers(
-      Call call,
+  private Future<Boolean> applyToNewlyFound(
+      ConsulRequest call,
       LocalId id,
       List<InstanceName> done,
       Function<InstanceName, Future<Boolean>> write) {
     return index
         .read(call.requester(), Consistency.LOCAL)
-        .map(reading -> index.holders(reading, Agent.of(call), id))
+        .map(reading -> index.findOwners(reading, NodeKey.of(call), id))
         .compose(
-            all -> index.writable(call, all.stream().filter(it -> !done.contains(it)).toList()))
-        .compose(others -> forAll(others, write));
+            all ->
+                index.filterWritable(call, all.stream().filter(it -> !done.contains(it)).toList()))
+        .compose(others -> writeAll(others, write));
   }
 
   /** Runs the write for each instance, and returns whether any of them found its target. */
-  public static Future<Boolean> forAll(
+  public static Future<Boolean> writeAll(
       List<InstanceName> names, Function<InstanceName, Future<Boolean>> write) {
     List<Future<Boolean>> writes = names.stream().map(write).toList();
     return Future.all(writes).map(all -> writes.stream().anyMatch(Future::result));

@@ -2,9 +2,9 @@ package io.mooring.dialect.consul.agent;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.HealthCheck.State;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.Probe;
 import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
 import io.mooring.dialect.consul.http.JsonFields;
@@ -50,7 +50,8 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
   /** Matches the scheme of a URL with no host, which Go's HTTP client treats as localhost. */
   private static final Pattern NO_HOST = Pattern.compile("^[a-z]+://(?=[:/?]|$)");
 
-  private static final Pattern LOGIN = Pattern.compile("^(?<scheme>https?://)(?<login>[^/?#]*)@");
+  private static final Pattern USER_INFO =
+      Pattern.compile("^(?<scheme>https?://)(?<login>[^/?#]*)@");
 
   /**
    * Parses a check sent to an {@code agent} route: either a probe that members run, or a TTL check
@@ -75,10 +76,11 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
       throw Exchange.invalid("Invalid check: specify exactly one of TTL, HTTP, TCP or GRPC");
     }
     long removalMs = removalMs(fields);
-    Probe probe = hasProbe ? valid(() -> probeOf(fields, escaped(url)).onBehalfOf(caller)) : null;
+    Probe probe =
+        hasProbe ? validated(() -> probeOf(fields, percentEncode(url)).onBehalfOf(caller)) : null;
     State state = fields.isSet("Status") ? parseState(fields.text("Status")) : State.PENDING;
     return new CheckDefinition(
-        valid(() -> new HealthCheck(id, probe, ttlSeconds, 0, removalMs, state, "")),
+        validated(() -> new HealthCheck(id, probe, ttlSeconds, 0, removalMs, state, "")),
         CheckLabel.ofAgent(fields));
   }
 
@@ -90,12 +92,12 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     State state = parseState(fields.text("Status", State.CRITICAL.text()));
     String id = fields.text("CheckID", fields.text("Name"));
     return new CheckDefinition(
-        valid(() -> new HealthCheck(id, null, 0, 0, 0, state, fields.text("Output"))),
+        validated(() -> new HealthCheck(id, null, 0, 0, 0, state, fields.text("Output"))),
         CheckLabel.ofCatalog(fields));
   }
 
   /** Converts a catalog validation failure into an invalid-request error. */
-  private static <T> T valid(Supplier<T> create) {
+  private static <T> T validated(Supplier<T> create) {
     try {
       return create.get();
     } catch (IllegalArgumentException broken) {
@@ -141,7 +143,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
   }
 
   /** Percent-encodes spaces and non-ASCII characters, as Go's HTTP client does in paths. */
-  private static String escaped(String url) {
+  private static String percentEncode(String url) {
     StringBuilder ascii = new StringBuilder();
     for (byte unit : url.getBytes(UTF_8)) {
       if (unit < 0 || unit == ' ') {
@@ -160,15 +162,16 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
       throw Exchange.invalid("Invalid check: Interval must be > 0 for HTTP, TCP or GRPC checks");
     }
     long timeoutMs = sentTimeoutMs == 0 ? DEFAULT_TIMEOUT_MS : sentTimeoutMs;
-    Map<String, String> headers = JsonFields.textMap(fields, "Header");
+    Map<String, String> headers = JsonFields.stringMap(fields, "Header");
     headers.keySet().removeIf("Connection"::equalsIgnoreCase); // each probe uses its own connection
-    String url = NO_HOST.matcher(moveLoginToHeader(sentUrl, headers)).replaceFirst("$0localhost");
+    String url =
+        NO_HOST.matcher(moveCredentialsToHeader(sentUrl, headers)).replaceFirst("$0localhost");
     return new Probe(
         url,
         Math.max(MIN_INTERVAL_MS, intervalMs),
         Math.min(timeoutMs, Probe.MAX_TIMEOUT_MS),
-        Math.max(1, JsonFields.count(fields, "SuccessBeforePassing", Integer.MAX_VALUE)),
-        Math.max(1, JsonFields.count(fields, "FailuresBeforeCritical", Integer.MAX_VALUE)),
+        Math.max(1, JsonFields.nonNegativeInt(fields, "SuccessBeforePassing", Integer.MAX_VALUE)),
+        Math.max(1, JsonFields.nonNegativeInt(fields, "FailuresBeforeCritical", Integer.MAX_VALUE)),
         new Probe.Options(
             fields.text("Method", "GET"),
             headers,
@@ -182,8 +185,8 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
    * Strips the credentials from a URL and turns them into an {@code Authorization} header, as Go's
    * HTTP client does.
    */
-  private static String moveLoginToHeader(String url, Map<String, String> headers) {
-    Matcher login = LOGIN.matcher(url);
+  private static String moveCredentialsToHeader(String url, Map<String, String> headers) {
+    Matcher login = USER_INFO.matcher(url);
     if (!login.find()) {
       return url;
     }
@@ -205,7 +208,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
    * Returns whether the check has a TTL or a probe, and therefore tracks the instance's actual
    * health.
    */
-  static boolean isLive(HealthCheck check) {
+  static boolean hasTtlOrProbe(HealthCheck check) {
     return check.probe() != null || check.ttlSeconds() > 0;
   }
 
@@ -213,7 +216,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
    * Returns whether the check shows that its host is running: its TTL is being renewed, or its
    * probe is passing or warning.
    */
-  public static boolean showsLife(HealthCheck check) {
+  public static boolean indicatesHostAlive(HealthCheck check) {
     if (check.probe() == null) {
       return check.leaseId() != 0;
     }
@@ -226,9 +229,9 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
    *
    * @param earlier the stored check with the same ID, or null
    */
-  void addTo(Draft draft, @Nullable HealthCheck earlier) {
-    if (earlier != null && isLive(check) && earlier.continues(check)) {
-      draft.register(check.with(earlier.state(), earlier.reason()));
+  void addTo(InstanceDraft draft, @Nullable HealthCheck earlier) {
+    if (earlier != null && hasTtlOrProbe(check) && earlier.hasSameTarget(check)) {
+      draft.register(check.withResult(earlier.state(), earlier.reason()));
     } else {
       draft.register(check);
     }

@@ -4,9 +4,9 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.dialect.RegistryAccess.Reading;
-import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
 import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.ConsulRequest;
 import io.mooring.dialect.consul.http.ConsulSettings;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
@@ -35,28 +35,28 @@ public final class ClusterRoutes {
   }
 
   public void addTo(ConsulApi api) {
-    api.add("GET", "status/leader", call -> forAnyone(leader()));
-    api.add("GET", "status/peers", call -> forAnyone(peers()));
+    api.add("GET", "status/leader", call -> respondUnauthenticated(leader()));
+    api.add("GET", "status/peers", call -> respondUnauthenticated(peers()));
     api.add(
         "GET",
         "catalog/datacenters",
-        call -> forAnyone(JsonArray.of(call.settings().datacenter())));
+        call -> respondUnauthenticated(JsonArray.of(call.settings().datacenter())));
     api.add(
         "GET",
         "agent/self",
         call ->
             registry
                 .read(call.requester(), Consistency.LOCAL)
-                .compose(reading -> forAnyone(self(call, reading))));
-    api.add("GET", "agent/members", call -> forUser(call, members(call.settings())));
+                .compose(reading -> respondUnauthenticated(self(call, reading))));
+    api.add("GET", "agent/members", call -> respondIfAuthenticated(call, members(call.settings())));
   }
 
-  private static Future<HttpReply> forAnyone(Object json) {
+  private static Future<HttpReply> respondUnauthenticated(Object json) {
     return Future.succeededFuture(HttpReply.json(200, json));
   }
 
-  private Future<HttpReply> forUser(Call call, Object json) {
-    return registry.store().user(call.requester()).compose(user -> forAnyone(json));
+  private Future<HttpReply> respondIfAuthenticated(ConsulRequest call, Object json) {
+    return registry.store().user(call.requester()).compose(user -> respondUnauthenticated(json));
   }
 
   /** Returns the leader's peer address, or an empty string if there is no leader. */
@@ -116,7 +116,7 @@ public final class ClusterRoutes {
    * Describes the caller's node as the agent. The Go client requires every top-level field to be an
    * object.
    */
-  private JsonObject self(Call call, Reading reading) {
+  private JsonObject self(ConsulRequest call, CatalogReading reading) {
     ConsulSettings settings = call.settings();
     NodeEntry node = NodeEntry.ofCaller(call, reading);
     JsonObject config =

@@ -1,8 +1,8 @@
 package io.mooring.dialect.consul.agent;
 
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
@@ -62,7 +62,7 @@ public record ConsulDetails(
       Map<String, TaggedAddress> all = new TreeMap<>();
       for (String tag : byTag.json().fieldNames()) {
         Fields one = byTag.object(tag);
-        int port = JsonFields.count(one, "Port", ServiceDefinition.MAX_PORT);
+        int port = JsonFields.nonNegativeInt(one, "Port", ServiceDefinition.MAX_PORT);
         all.put(tag, new TaggedAddress(one.text("Address"), port));
       }
       return all;
@@ -118,20 +118,20 @@ public record ConsulDetails(
     }
   }
 
-  public static boolean isConsuls(Instance instance) {
+  public static boolean isConsulInstance(Instance instance) {
     return instance.origin().via().equals(ConsulSettings.DIALECT);
   }
 
   /**
-   * Parses the details of an instance that was {@linkplain #isConsuls registered through the Consul
-   * API}.
+   * Parses the details of an instance that was {@linkplain #isConsulInstance registered through the
+   * Consul API}.
    */
   public static ConsulDetails of(Instance instance) {
     return parse(instance.origin().details());
   }
 
   /** Parses the details of a draft that was registered through the Consul API. */
-  public static ConsulDetails of(Draft own) {
+  public static ConsulDetails of(InstanceDraft own) {
     return parse(own.details());
   }
 
@@ -177,7 +177,8 @@ public record ConsulDetails(
     boolean shared = node.name().equals(ConsulSettings.SHARED_NODE);
     String uniqueId = shared ? id : id + "@" + node.name();
     return new InstanceName(
-        new ServiceName(namespace, RegistryAccess.segment(name)), RegistryAccess.segment(uniqueId));
+        new ServiceName(namespace, RegistryAccess.escapeSegment(name)),
+        RegistryAccess.escapeSegment(uniqueId));
   }
 
   CheckLabel labelOf(String checkId) {
@@ -226,7 +227,7 @@ public record ConsulDetails(
    * Writes these details to the draft and sets the status that they imply. The draft must already
    * have its checks.
    */
-  public Draft writeTo(Draft draft) {
+  public InstanceDraft writeTo(InstanceDraft draft) {
     JsonObject checks = new JsonObject();
     for (HealthCheck check : draft.checks()) {
       checks.put(check.id(), labelOf(check.id()).toJson());

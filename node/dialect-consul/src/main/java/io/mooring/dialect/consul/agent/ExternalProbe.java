@@ -14,12 +14,12 @@ import java.util.Locale;
  */
 final class ExternalProbe {
 
-  private static final List<String> TEXTS =
+  private static final List<String> STRING_FIELDS =
       List.of("HTTP", "Method", "Body", "TLSServerName", "TCP", "UDP", "GRPC", "H2PING");
   private static final List<String> PROTOCOLS = List.of("GRPC", "HTTP", "TCP", "UDP", "H2PING");
-  private static final List<String> FLAGS =
+  private static final List<String> BOOLEAN_FIELDS =
       List.of("TLSSkipVerify", "DisableRedirects", "TCPUseTLS", "GRPCUseTLS", "H2PingUseTLS");
-  private static final List<String> DURATIONS =
+  private static final List<String> DURATION_FIELDS =
       List.of("Interval", "Timeout", "DeregisterCriticalServiceAfter");
 
   private ExternalProbe() {}
@@ -30,12 +30,12 @@ final class ExternalProbe {
     if (sent.isEmpty()) {
       return json;
     }
-    TEXTS.stream().filter(sent::isSet).forEach(name -> json.put(name, sent.text(name)));
-    FLAGS.stream().filter(sent::isTrue).forEach(name -> json.put(name, true));
-    for (String name : DURATIONS) {
+    STRING_FIELDS.stream().filter(sent::isSet).forEach(name -> json.put(name, sent.text(name)));
+    BOOLEAN_FIELDS.stream().filter(sent::isTrue).forEach(name -> json.put(name, true));
+    for (String name : DURATION_FIELDS) {
       long ns = sent.durationNs(name);
       if (ns > 0) {
-        json.put(name, inGoNotation(Duration.ofNanos(ns)));
+        json.put(name, formatGoDuration(Duration.ofNanos(ns)));
       }
     }
     Fields sentHeaders = sent.object("Header");
@@ -58,7 +58,7 @@ final class ExternalProbe {
   }
 
   /** Formats a duration as Go does, such as {@code 500ms}, {@code 1.5s} or {@code 1h0m0s}. */
-  private static String inGoNotation(Duration time) {
+  private static String formatGoDuration(Duration time) {
     if (time.toSeconds() == 0) {
       return decimal(time.toNanos(), 6) + "ms";
     }

@@ -1,14 +1,14 @@
 package io.mooring.dialect.consul.agent;
 
 import io.mooring.catalogue.CatalogueView;
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.Status;
 import io.mooring.dialect.DialectLimits;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
 import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
 import java.util.List;
 import java.util.Objects;
@@ -31,7 +31,7 @@ public record NodeEffects(String failure, String address) {
   private static final String IN_MAINTENANCE = "its node is in maintenance";
   private static final NodeEffects NONE = new NodeEffects("", "");
 
-  static NodeEffects of(CatalogueView view, Agent agent) {
+  static NodeEffects of(CatalogueView view, NodeKey agent) {
     Instance node = NodeRecord.find(view, agent);
     if (node == null) {
       return NONE;
@@ -45,7 +45,7 @@ public record NodeEffects(String failure, String address) {
    * Returns the node failure recorded in an instance, for use when the node's record is
    * unavailable.
    */
-  static NodeEffects storedIn(Draft instance) {
+  static NodeEffects storedIn(InstanceDraft instance) {
     return new NodeEffects(storedFailure(instance.check(MIRROR), ConsulDetails.of(instance)), "");
   }
 
@@ -78,7 +78,7 @@ public record NodeEffects(String failure, String address) {
    * Returns a message that says that the instance's node is in maintenance mode and how to end it,
    * or an empty string if it is not.
    */
-  public static String maintenanceOf(Draft instance) {
+  public static String maintenanceMessage(InstanceDraft instance) {
     if (!storedIn(instance).failure.equals(IN_MAINTENANCE)) {
       return "";
     }
@@ -94,9 +94,9 @@ public record NodeEffects(String failure, String address) {
    * Returns whether the instance's value says that its node has taken it out of service. Accepts
    * instances from any API.
    */
-  public static boolean isTakenOut(Instance instance) {
+  public static boolean isFailedByNode(Instance instance) {
     return instance.status() != Status.UP
-        && ConsulDetails.isConsuls(instance)
+        && ConsulDetails.isConsulInstance(instance)
         && !storedFailure(instance.check(MIRROR), ConsulDetails.of(instance)).isEmpty();
   }
 
@@ -104,16 +104,16 @@ public record NodeEffects(String failure, String address) {
    * Returns whether a Consul instance already reflects these effects, so that {@link #applyTo} is
    * unnecessary.
    */
-  boolean holdFor(Instance instance) {
+  boolean areAppliedTo(Instance instance) {
     ConsulDetails details = ConsulDetails.of(instance);
     return storedFailure(instance.check(MIRROR), details).equals(failure)
-        && !moves(details, instance.checks());
+        && !changesAddress(details, instance.checks());
   }
 
   /** Applies these effects to the draft of a Consul instance, and returns the draft. */
-  Draft applyTo(Draft instance) {
+  InstanceDraft applyTo(InstanceDraft instance) {
     ConsulDetails details = ConsulDetails.of(instance);
-    if (moves(details, instance.checks())) {
+    if (changesAddress(details, instance.checks())) {
       details = details.withNodeAddress(address);
       if (details.address().isEmpty()) {
         moveToAddress(instance);
@@ -131,17 +131,20 @@ public record NodeEffects(String failure, String address) {
     return equals(NONE);
   }
 
-  private boolean moves(ConsulDetails details, List<HealthCheck> checks) {
-    return !address.isEmpty() && !address.equals(details.node().address()) && followsNode(checks);
+  private boolean changesAddress(ConsulDetails details, List<HealthCheck> checks) {
+    return !address.isEmpty()
+        && !address.equals(details.node().address())
+        && usesNodeAddress(checks);
   }
 
   /** Returns whether an instance with these checks takes its address from the node's record. */
-  static boolean followsNode(List<HealthCheck> checks) {
-    return checks.stream().noneMatch(CheckDefinition::isLive);
+  static boolean usesNodeAddress(List<HealthCheck> checks) {
+    return checks.stream().noneMatch(CheckDefinition::hasTtlOrProbe);
   }
 
-  private void moveToAddress(Draft instance) {
+  private void moveToAddress(InstanceDraft instance) {
     Endpoint old = instance.mainEndpoint();
-    instance.moveTo(Objects.requireNonNull(Endpoint.url(old.scheme(), address, old.port())));
+    instance.replaceEndpoints(
+        Objects.requireNonNull(Endpoint.url(old.scheme(), address, old.port())));
   }
 }

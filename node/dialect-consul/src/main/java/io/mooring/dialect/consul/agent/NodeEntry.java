@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
-import io.mooring.dialect.RegistryAccess.Named;
-import io.mooring.dialect.RegistryAccess.Reading;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
+import io.mooring.dialect.RegistryAccess.NamedInstance;
+import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
 import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
-import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.consul.http.ConsulRequest;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +43,7 @@ public record NodeEntry(
   public static final String AGENT_CHECK = "serfHealth";
 
   /** Returns the entry for a node that has no record. */
-  static NodeEntry implied(String name, String address, String datacenter, long index) {
+  static NodeEntry implicit(String name, String address, String datacenter, long index) {
     return new NodeEntry(
         derivedId(name),
         name,
@@ -57,12 +57,12 @@ public record NodeEntry(
   }
 
   /** Returns the caller's node, which exists even if it has no services and no record. */
-  public static NodeEntry ofCaller(Call call, Reading reading) {
-    Instance stored = NodeRecord.find(reading.view(), Agent.of(call));
+  public static NodeEntry ofCaller(ConsulRequest call, CatalogReading reading) {
+    Instance stored = NodeRecord.find(reading.view(), NodeKey.of(call));
     String datacenter = call.settings().datacenter();
-    String address = call.exchange().caller();
-    return stored == null || !reading.selection().has(stored)
-        ? implied(call.node(), address, datacenter, 1)
+    String address = call.exchange().callerAddress();
+    return stored == null || !reading.selection().matches(stored)
+        ? implicit(call.node(), address, datacenter, 1)
         : of(stored, NodeRecord.of(stored).isInCatalog() ? "" : address, datacenter);
   }
 
@@ -70,16 +70,17 @@ public record NodeEntry(
    * Returns the node of a Consul instance. A caller who may read the instance but not the node's
    * record learns only whether the node is failing.
    */
-  static NodeEntry of(Named named, ConsulDetails.Node own, Reading reading, String datacenter) {
+  static NodeEntry of(
+      NamedInstance named, ConsulDetails.Node own, CatalogReading reading, String datacenter) {
     Instance instance = named.instance();
     Instance stored =
-        NodeRecord.find(reading.view(), new Agent(named.service().namespace(), own.name()));
-    if (stored == null || !reading.selection().has(stored)) {
-      return implied(own.name(), own.address(), datacenter, instance.modRevision())
+        NodeRecord.find(reading.view(), new NodeKey(named.service().namespace(), own.name()));
+    if (stored == null || !reading.selection().matches(stored)) {
+      return implicit(own.name(), own.address(), datacenter, instance.modRevision())
           .withChecks(stored == null ? List.of() : NodeEffects.mirrorOf(stored));
     }
     boolean hasAddressOfRecord =
-        NodeRecord.of(stored).isInCatalog() && NodeEffects.followsNode(instance.checks());
+        NodeRecord.of(stored).isInCatalog() && NodeEffects.usesNodeAddress(instance.checks());
     return of(stored, hasAddressOfRecord ? "" : own.address(), datacenter);
   }
 
@@ -113,7 +114,7 @@ public record NodeEntry(
 
   private static Map<String, String> addressesOfAgent(String address) {
     Map<String, String> all = new TreeMap<>(Map.of("lan", address, "wan", address));
-    tagsOfFamily(address).forEach(tag -> all.put(tag, address));
+    addressFamilyTags(address).forEach(tag -> all.put(tag, address));
     return all;
   }
 
@@ -121,7 +122,7 @@ public record NodeEntry(
    * Returns the IPv4 or IPv6 address tags under which an agent also lists an IP address, or an
    * empty list for a host name.
    */
-  static List<String> tagsOfFamily(String address) {
+  static List<String> addressFamilyTags(String address) {
     byte[] ip = new Endpoint("", address, 0).ip();
     if (ip == null) {
       return List.of();

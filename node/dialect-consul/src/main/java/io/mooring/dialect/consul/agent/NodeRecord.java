@@ -1,10 +1,10 @@
 package io.mooring.dialect.consul.agent;
 
 import io.mooring.catalogue.CatalogueView;
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Nodes;
@@ -12,7 +12,7 @@ import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
 import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
 import io.mooring.dialect.consul.http.ConsulLimits;
 import io.mooring.dialect.consul.http.ConsulSettings;
@@ -59,15 +59,15 @@ public final class NodeRecord {
   }
 
   /** Wraps the details of a draft. Changes are written through to the draft. */
-  public static NodeRecord of(Draft node) {
+  public static NodeRecord of(InstanceDraft node) {
     return new NodeRecord(node.details());
   }
 
   // Finding and editing records in the catalog.
 
-  public static InstanceName keyOf(Agent agent) {
+  public static InstanceName keyOf(NodeKey agent) {
     return new InstanceName(
-        ServiceName.nodesOf(agent.namespace()), RegistryAccess.segment(agent.node()));
+        ServiceName.nodesOf(agent.namespace()), RegistryAccess.escapeSegment(agent.node()));
   }
 
   public static String nameOf(Instance node) {
@@ -75,7 +75,7 @@ public final class NodeRecord {
   }
 
   /** Returns the node's record, or null if it has none. */
-  public static @Nullable Instance find(CatalogueView view, Agent agent) {
+  public static @Nullable Instance find(CatalogueView view, NodeKey agent) {
     return view.nodes().services().size() == 0 ? null : view.instance(keyOf(agent));
   }
 
@@ -83,7 +83,7 @@ public final class NodeRecord {
    * Returns whether the store may contain a record that was omitted from the view for lack of
    * memory.
    */
-  static boolean mayBeLeftOut(CatalogueView view, Agent agent) {
+  static boolean mayBeOmitted(CatalogueView view, NodeKey agent) {
     return view.isIncomplete(agent.namespace()) && find(view, agent) == null;
   }
 
@@ -97,13 +97,14 @@ public final class NodeRecord {
    *
    * @param address may be empty
    */
-  public static Draft draft(
-      Agent agent, String address, Map<String, String> meta, @Nullable Draft earlier) {
+  public static InstanceDraft draft(
+      NodeKey agent, String address, Map<String, String> meta, @Nullable InstanceDraft earlier) {
     if (agent.node().length() > ConsulLimits.NAME_CHARS) {
       throw Exchange.invalid(
           "Node name must not exceed " + ConsulLimits.NAME_CHARS + " characters");
     }
-    Draft node = Draft.of(keyOf(agent), ConsulSettings.DIALECT, List.of(urlOf(address)), meta);
+    InstanceDraft node =
+        InstanceDraft.of(keyOf(agent), ConsulSettings.DIALECT, List.of(urlOf(address)), meta);
     if (earlier != null) {
       earlier.checks().forEach(node::put);
       node.details().mergeIn(earlier.details());
@@ -123,7 +124,7 @@ public final class NodeRecord {
   /**
    * Changes the node's address, including in the probes and tagged addresses that use the old one.
    */
-  static Draft moveTo(Draft node, String address) {
+  static InstanceDraft moveTo(InstanceDraft node, String address) {
     NodeRecord record = of(node);
     String old = record.address();
     if (old.equals(address)) {
@@ -132,7 +133,7 @@ public final class NodeRecord {
     for (HealthCheck check : node.checks()) {
       Probe probe = check.probe();
       if (probe != null && probe.target().host().equals(old)) {
-        Probe moved = probe.at(probe.urlAt(address), probe.options());
+        Probe moved = probe.withUrl(probe.urlWithHost(address), probe.options());
         node.put(
             new HealthCheck(
                 check.id(), moved, 0, 0, check.removeAfterMs(), check.state(), check.reason()));
@@ -144,14 +145,14 @@ public final class NodeRecord {
       record.setInCatalog(record.id(), tagged);
     }
     record.json.put(ADDRESS, address);
-    return node.moveTo(urlOf(address));
+    return node.replaceEndpoints(urlOf(address));
   }
 
   /**
    * Adds or replaces a node check. Its removal timeout is dropped, because removing a failed node
    * would make its instances pass.
    */
-  public static Draft withCheck(Draft node, CheckDefinition sent) {
+  public static InstanceDraft withCheck(InstanceDraft node, CheckDefinition sent) {
     HealthCheck check = sent.check();
     HealthCheck lasting =
         new HealthCheck(
@@ -163,7 +164,7 @@ public final class NodeRecord {
   }
 
   /** Removes a check. Returns null if the node no longer needs a record. */
-  static @Nullable Draft withoutCheck(Draft node, String checkId) {
+  static @Nullable InstanceDraft withoutCheck(InstanceDraft node, String checkId) {
     NodeRecord record = of(node.removeCheck(checkId));
     record.fields.object(LABELS).json().remove(checkId);
     return node.checks().isEmpty() && !record.isInCatalog() ? null : node;
@@ -181,7 +182,7 @@ public final class NodeRecord {
   }
 
   Map<String, String> taggedAddresses() {
-    return JsonFields.textMap(fields, TAGGED_ADDRESSES);
+    return JsonFields.stringMap(fields, TAGGED_ADDRESSES);
   }
 
   CheckLabel labelOf(String checkId) {
@@ -228,7 +229,7 @@ public final class NodeRecord {
     json.put(PERMANENT, true);
   }
 
-  /** Returns when {@code IdleNodes} marked the node as idle, or 0 if it is not marked. */
+  /** Returns when {@code IdleNodeCollector} marked the node as idle, or 0 if it is not marked. */
   public long idleSinceUnixMs() {
     return fields.number(IDLE_SINCE, 0);
   }

@@ -1,10 +1,10 @@
 package io.mooring.dialect.consul.agent;
 
 import io.mooring.catalogue.CatalogueView;
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.store.Consistency;
@@ -13,10 +13,10 @@ import io.mooring.catalogue.store.Requester;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.InstanceAccess;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
 import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
-import io.mooring.dialect.consul.http.Call;
 import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.ConsulRequest;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -30,12 +30,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes node records and propagates their {@link NodeEffects} to the nodes' instances. Propagation
  * runs as root, because permission to write a node is enough to take its instances out of service.
- * {@code NodeFollower} completes any propagation that a request leaves unfinished. Confined to its
- * event loop.
+ * {@code NodeEffectsReconciler} completes any propagation that a request leaves unfinished.
+ * Confined to its event loop.
  */
 public final class NodeWrites {
 
-  private static final int WRITES_AT_ONCE = 32;
+  private static final int MAX_CONCURRENT_WRITES = 32;
   private static final String DEFAULT_REASON =
       "Maintenance mode is enabled for this node, but no reason was provided. This is a default"
           + " message.";
@@ -54,42 +54,46 @@ public final class NodeWrites {
 
   /** Adds or replaces a node. {@code checks} are the checks included in this registration. */
   public Future<?> register(
-      Call call, Agent agent, List<HealthCheck> checks, InstanceRegistrar.Registration node) {
+      ConsulRequest call,
+      NodeKey agent,
+      List<HealthCheck> checks,
+      InstanceRegistrar.Registration node) {
     InstanceName key = NodeRecord.keyOf(agent);
     return withEffects(agent, () -> instances.register(call.requester(), key, checks, node));
   }
 
   /** Adds a check to the caller's node. */
-  Future<?> addCheck(Call call, CheckDefinition sent) {
+  Future<?> addCheck(ConsulRequest call, CheckDefinition sent) {
     return register(
         call,
-        Agent.of(call),
+        NodeKey.of(call),
         List.of(sent.check()),
-        earlier -> NodeRecord.withCheck(ofCaller(call, earlier), sent));
+        earlier -> NodeRecord.withCheck(callerNodeDraft(call, earlier), sent));
   }
 
   /** Puts the caller's node in maintenance mode. As in Consul, an existing reason is kept. */
-  Future<?> beginMaintenance(Call call, String reason) {
+  Future<?> beginMaintenance(ConsulRequest call, String reason) {
     CheckDefinition maintenance =
         new CheckDefinition(
             new HealthCheck(NodeRecord.MAINTENANCE, null, 0, 0, 0, State.CRITICAL, ""),
             new CheckLabel("Node Maintenance Mode", reason.isEmpty() ? DEFAULT_REASON : reason));
     return register(
         call,
-        Agent.of(call),
+        NodeKey.of(call),
         List.of(),
         earlier -> {
-          Draft node = ofCaller(call, earlier);
+          InstanceDraft node = callerNodeDraft(call, earlier);
           return node.check(maintenance.id()) == null
               ? NodeRecord.withCheck(node, maintenance)
               : node;
         });
   }
 
-  private static Draft ofCaller(Call call, @Nullable Draft earlier) {
-    String caller = call.exchange().caller();
-    Draft node =
-        earlier == null ? NodeRecord.draft(Agent.of(call), caller, Map.of(), null) : earlier;
+  private static InstanceDraft callerNodeDraft(
+      ConsulRequest call, @Nullable InstanceDraft earlier) {
+    String caller = call.exchange().callerAddress();
+    InstanceDraft node =
+        earlier == null ? NodeRecord.draft(NodeKey.of(call), caller, Map.of(), null) : earlier;
     if (!call.settings().sharesNode()) {
       NodeRecord.moveTo(node, caller);
     }
@@ -104,28 +108,28 @@ public final class NodeWrites {
    *
    * @param view from a linearizable read
    */
-  Future<?> followCaller(Call call, CatalogueView view) {
-    Agent agent = Agent.of(call);
+  Future<?> updateCallerAddress(ConsulRequest call, CatalogueView view) {
+    NodeKey agent = NodeKey.of(call);
     Instance stored = NodeRecord.find(view, agent);
     if (stored == null || call.settings().sharesNode()) {
       return Future.succeededFuture();
     }
     NodeRecord record = NodeRecord.of(stored);
-    if (record.hasAgent() && record.address().equals(call.exchange().caller())) {
+    if (record.hasAgent() && record.address().equals(call.exchange().callerAddress())) {
       return Future.succeededFuture();
     }
     InstanceName key = NodeRecord.keyOf(agent);
     Supplier<Future<Boolean>> move =
-        () -> instances.update(call.requester(), key, node -> ofCaller(call, node));
+        () -> instances.update(call.requester(), key, node -> callerNodeDraft(call, node));
     return index
-        .writable(call, List.of(key))
+        .filterWritable(call, List.of(key))
         .compose(
             writable ->
                 writable.isEmpty() ? Future.succeededFuture(false) : withEffects(agent, move));
   }
 
   /** Removes a node check. Returns false if the node has no record. */
-  Future<Boolean> removeCheck(Call call, Agent agent, String checkId) {
+  Future<Boolean> removeCheck(ConsulRequest call, NodeKey agent, String checkId) {
     InstanceName key = NodeRecord.keyOf(agent);
     return withEffects(
         agent,
@@ -135,7 +139,7 @@ public final class NodeWrites {
   }
 
   /** Runs a write to a node, and then updates the node's instances if the node may have changed. */
-  <T> Future<T> withEffects(Agent agent, Supplier<Future<T>> write) {
+  <T> Future<T> withEffects(NodeKey agent, Supplier<Future<T>> write) {
     Instance before = NodeRecord.find(registry.view(), agent);
     return write
         .get()
@@ -146,20 +150,20 @@ public final class NodeWrites {
                     : applyEffects(List.of(agent), List.of()).otherwiseEmpty().map(result));
   }
 
-  private boolean isUnchanged(Agent agent, @Nullable Instance before) {
+  private boolean isUnchanged(NodeKey agent, @Nullable Instance before) {
     CatalogueView view = registry.view();
-    return !NodeRecord.mayBeLeftOut(view, agent)
+    return !NodeRecord.mayBeOmitted(view, agent)
         && Objects.equals(before, NodeRecord.find(view, agent));
   }
 
   /**
    * Applies the current node effects to all instances on {@code nodes}, and to the instances in
-   * {@code further}.
+   * {@code additional}.
    */
-  public Future<Void> applyEffects(Collection<Agent> nodes, Collection<InstanceName> further) {
+  public Future<Void> applyEffects(Collection<NodeKey> nodes, Collection<InstanceName> additional) {
     return index
         .read(root(), Consistency.LOCAL)
-        .compose(reading -> loop.offLoop(() -> outdated(reading.view(), nodes, further)))
+        .compose(reading -> loop.offLoop(() -> findOutdated(reading.view(), nodes, additional)))
         .compose(
             outdated -> {
               Promise<Void> done = Promise.promise();
@@ -168,22 +172,22 @@ public final class NodeWrites {
             });
   }
 
-  private List<InstanceName> outdated(
-      CatalogueView view, Collection<Agent> nodes, Collection<InstanceName> further) {
-    List<InstanceName> names = new ArrayList<>(further);
-    nodes.forEach(node -> names.addAll(index.table().allOf(node)));
+  private List<InstanceName> findOutdated(
+      CatalogueView view, Collection<NodeKey> nodes, Collection<InstanceName> additional) {
+    List<InstanceName> names = new ArrayList<>(additional);
+    nodes.forEach(node -> names.addAll(index.table().instancesOf(node)));
     return names.stream().distinct().filter(name -> isOutdated(view, name)).toList();
   }
 
   private static boolean isOutdated(CatalogueView view, InstanceName name) {
     Instance instance = view.instance(name);
     return instance != null
-        && ConsulDetails.isConsuls(instance)
-        && !NodeEffects.of(view, nodeOf(name, instance)).holdFor(instance);
+        && ConsulDetails.isConsulInstance(instance)
+        && !NodeEffects.of(view, nodeOf(name, instance)).areAppliedTo(instance);
   }
 
-  private static Agent nodeOf(InstanceName name, Instance instance) {
-    return new Agent(name.service().namespace(), ConsulDetails.of(instance).node().name());
+  private static NodeKey nodeOf(InstanceName name, Instance instance) {
+    return new NodeKey(name.service().namespace(), ConsulDetails.of(instance).node().name());
   }
 
   /**
@@ -195,7 +199,7 @@ public final class NodeWrites {
       done.tryComplete();
       return;
     }
-    int count = Math.min(names.size(), WRITES_AT_ONCE);
+    int count = Math.min(names.size(), MAX_CONCURRENT_WRITES);
     Future.join(names.subList(0, count).stream().map(this::rewrite).toList())
         .onFailure(done::tryFail)
         .onComplete(any -> loop.execute(() -> rewrite(names.subList(count, names.size()), done)));
@@ -210,9 +214,9 @@ public final class NodeWrites {
     if (instance == null) {
       return Future.succeededFuture();
     }
-    Agent node = nodeOf(name, instance);
+    NodeKey node = nodeOf(name, instance);
     Future<Boolean> confirmedAbsent =
-        NodeRecord.mayBeLeftOut(registry.view(), node)
+        NodeRecord.mayBeOmitted(registry.view(), node)
             ? isAbsentFromStore(node)
             : Future.succeededFuture(false);
     return confirmedAbsent.compose(
@@ -222,12 +226,12 @@ public final class NodeWrites {
                 name,
                 own -> {
                   CatalogueView view = registry.view();
-                  boolean unknown = !absent && NodeRecord.mayBeLeftOut(view, node);
+                  boolean unknown = !absent && NodeRecord.mayBeOmitted(view, node);
                   return unknown ? own : NodeEffects.of(view, node).applyTo(own);
                 }));
   }
 
-  private Future<Boolean> isAbsentFromStore(Agent node) {
+  private Future<Boolean> isAbsentFromStore(NodeKey node) {
     InstanceName key = NodeRecord.keyOf(node);
     Read up = Read.key(key.servingKey()).keysOnly();
     Read down = Read.key(key.standbyKey()).keysOnly();

@@ -1,8 +1,8 @@
 package io.mooring.dialect.consul.agent;
 
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
 import io.mooring.dialect.consul.agent.ConsulDetails.Node;
@@ -88,12 +88,12 @@ public record ServiceDefinition(
     if (WILDCARD_ADDRESSES.contains(address)) {
       throw Exchange.invalid("Invalid service address");
     }
-    refuseUnsupported(service);
+    rejectUnsupported(service);
 
     List<String> tags = service.texts("Tags");
     Weights weights = weightsOf(service);
-    Map<String, String> metadata = JsonFields.textMap(service, "Meta");
-    List<String> addedMeta = addForOtherProtocols(metadata, tags, weights);
+    Map<String, String> metadata = JsonFields.stringMap(service, "Meta");
+    List<String> addedMeta = addMetadataForOtherApis(metadata, tags, weights);
     Map<String, CheckLabel> labels = new HashMap<>();
     checks.forEach(check -> labels.put(check.id(), check.label()));
     boolean tagOverride = service.isTrue("EnableTagOverride");
@@ -115,7 +115,8 @@ public record ServiceDefinition(
     String scheme = "true".equals(metadata.get("secure")) ? "https" : "http"; // Spring's convention
     String hostOfNode = node.address().isEmpty() ? node.name() : node.address();
     String host = address.isEmpty() ? hostOfNode : address;
-    String endpoint = Endpoint.url(scheme, host, JsonFields.count(service, "Port", MAX_PORT));
+    String endpoint =
+        Endpoint.url(scheme, host, JsonFields.nonNegativeInt(service, "Port", MAX_PORT));
     if (endpoint == null) {
       throw Exchange.invalid("Invalid service address: it must be a host name or an IP address");
     }
@@ -126,7 +127,7 @@ public record ServiceDefinition(
    * Rejects unsupported features. Tests values rather than presence, because clients send zero
    * values for all the fields that they know.
    */
-  private static void refuseUnsupported(Fields service) {
+  private static void rejectUnsupported(Fields service) {
     if (!Set.of("", "typical").contains(service.text("Kind"))
         || service.isSet("Proxy")
         || service.isSet("Connect")
@@ -143,18 +144,18 @@ public record ServiceDefinition(
       return null;
     }
     Fields weights = service.object("Weights");
-    int passing = JsonFields.count(weights, "Passing", MAX_WEIGHT);
+    int passing = JsonFields.nonNegativeInt(weights, "Passing", MAX_WEIGHT);
     if (passing < 1) {
       throw Exchange.invalid("Invalid Weights: Passing must be greater than 0");
     }
-    return new Weights(passing, JsonFields.count(weights, "Warning", MAX_WEIGHT));
+    return new Weights(passing, JsonFields.nonNegativeInt(weights, "Warning", MAX_WEIGHT));
   }
 
   /**
    * Adds the tags and weight to the metadata, where other APIs look for them. Returns the added
    * keys.
    */
-  private static List<String> addForOtherProtocols(
+  private static List<String> addMetadataForOtherApis(
       Map<String, String> metadata, List<String> tags, @Nullable Weights weights) {
     List<String> added = new ArrayList<>();
     if (!tags.isEmpty() && !metadata.containsKey("tags")) {
@@ -177,8 +178,10 @@ public record ServiceDefinition(
    *
    * @param earlier the instance already registered under this name through the Consul API, or null
    */
-  public Draft toDraft(InstanceName name, @Nullable Draft earlier, OtherChecks otherChecks) {
-    Draft draft = Draft.of(name, ConsulSettings.DIALECT, List.of(endpoint), metadata);
+  public InstanceDraft toDraft(
+      InstanceName name, @Nullable InstanceDraft earlier, OtherChecks otherChecks) {
+    InstanceDraft draft =
+        InstanceDraft.of(name, ConsulSettings.DIALECT, List.of(endpoint), metadata);
     if (earlier == null) {
       checks.forEach(check -> check.addTo(draft, null));
       return details.writeTo(draft);
@@ -198,8 +201,9 @@ public record ServiceDefinition(
    * Like {@link #toDraft}, for an ID that moves from another service name and keeps its checks. TTL
    * checks restart, because their keys belong to the old name.
    */
-  Draft toDraftAfterRename(InstanceName name, Draft renamed, OtherChecks otherChecks) {
-    Draft draft = toDraft(name, renamed, otherChecks);
+  InstanceDraft toDraftAfterRename(
+      InstanceName name, InstanceDraft renamed, OtherChecks otherChecks) {
+    InstanceDraft draft = toDraft(name, renamed, otherChecks);
     draft.checks().stream().filter(check -> check.leaseId() != 0).forEach(draft::renew);
     return draft;
   }

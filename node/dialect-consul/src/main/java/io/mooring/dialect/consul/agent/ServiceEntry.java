@@ -1,13 +1,13 @@
 package io.mooring.dialect.consul.agent;
 
-import io.mooring.catalogue.Control;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceOverride;
 import io.mooring.catalogue.Status;
-import io.mooring.dialect.RegistryAccess.Named;
-import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
+import io.mooring.dialect.RegistryAccess.NamedInstance;
 import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
 import io.mooring.dialect.consul.agent.ConsulDetails.TaggedAddress;
 import io.mooring.dialect.consul.agent.ConsulDetails.Weights;
@@ -48,7 +48,7 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
   /** An entry whose JSON representations contain every field, for validating filter selectors. */
   public static final ServiceEntry SAMPLE =
       new ServiceEntry(
-          NodeEntry.implied("", "", "", 0),
+          NodeEntry.implicit("", "", "", 0),
           Service.NONE.withTaggedAddresses(Map.of("", new TaggedAddress("", 0))),
           List.of(passingCheck(Service.NONE)),
           0);
@@ -76,9 +76,9 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
      * Adds the tagged addresses that an agent derives from an IP address, without overriding any
      * that the client sent.
      */
-    private Service asAgentHasIt() {
+    private Service withAgentAddresses() {
       Map<String, TaggedAddress> all = new TreeMap<>(taggedAddresses);
-      NodeEntry.tagsOfFamily(address)
+      NodeEntry.addressFamilyTags(address)
           .forEach(tag -> all.putIfAbsent(tag, new TaggedAddress(address, port)));
       return withTaggedAddresses(all);
     }
@@ -94,13 +94,13 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
    * Converts an instance, using its registered weights unless an operator has overridden the
    * weight.
    */
-  public static ServiceEntry of(Named named, Reading reading, String datacenter) {
+  public static ServiceEntry of(NamedInstance named, CatalogReading reading, String datacenter) {
     Instance instance = named.instance();
     String drainReason = reading.drainReason(instance);
-    if (ConsulDetails.isConsuls(instance)) {
+    if (ConsulDetails.isConsulInstance(instance)) {
       return ofConsul(named, reading, datacenter, drainReason);
     }
-    return ofOtherProtocol(named, datacenter, drainReason);
+    return ofOtherApi(named, datacenter, drainReason);
   }
 
   /**
@@ -108,13 +108,13 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
    * conversion.
    */
   public static String nodeNameOf(Instance instance) {
-    return ConsulDetails.isConsuls(instance)
+    return ConsulDetails.isConsulInstance(instance)
         ? ConsulDetails.nodeNameOf(instance)
         : instance.webEndpoint().host();
   }
 
   private static ServiceEntry ofConsul(
-      Named named, Reading reading, String datacenter, String drainReason) {
+      NamedInstance named, CatalogReading reading, String datacenter, String drainReason) {
     Instance instance = named.instance();
     ConsulDetails details = ConsulDetails.of(instance);
     Map<String, String> meta = new TreeMap<>(instance.metadata());
@@ -144,13 +144,13 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
       checks.add(statusCheck(instance, service)); // the instance's key was written directly
     }
     NodeEntry node = NodeEntry.of(named, details.node(), reading, datacenter);
-    Service shown = node.hasAgent() ? service.asAgentHasIt() : service;
+    Service shown = node.hasAgent() ? service.withAgentAddresses() : service;
     return new ServiceEntry(node, shown, checks, instance.modRevision());
   }
 
   private static Weights weightsOf(Instance instance, ConsulDetails details) {
     Weights registered = Objects.requireNonNullElse(details.weights(), Weights.DEFAULT);
-    Control control = instance.control();
+    InstanceOverride control = instance.override();
     if (control == null || control.weight() == 0) {
       return registered;
     }
@@ -161,7 +161,8 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
    * Converts an instance from another API, using its host as the node. The checks of a stored node
    * apply only to Consul instances.
    */
-  private static ServiceEntry ofOtherProtocol(Named named, String datacenter, String drainReason) {
+  private static ServiceEntry ofOtherApi(
+      NamedInstance named, String datacenter, String drainReason) {
     Instance instance = named.instance();
     String name = named.service().name();
     Endpoint endpoint = instance.webEndpoint();
@@ -184,7 +185,7 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     checks.add(statusCheck(instance, service));
     long index = instance.modRevision();
     return new ServiceEntry(
-        NodeEntry.implied(host, host, datacenter, index), service, checks, index);
+        NodeEntry.implicit(host, host, datacenter, index), service, checks, index);
   }
 
   private static CheckEntry checkOf(HealthCheck check, CheckLabel label, Service service) {
@@ -230,10 +231,10 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
 
   /** Returns the worst state among the instance's and the node's checks. */
   public State state() {
-    return worst(withChecksOfNode().map(CheckEntry::state).toList());
+    return worst(allChecks().map(CheckEntry::state).toList());
   }
 
-  private Stream<CheckEntry> withChecksOfNode() {
+  private Stream<CheckEntry> allChecks() {
     return Stream.concat(node.checks().stream(), checks.stream());
   }
 
@@ -245,7 +246,7 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
   }
 
   boolean isInMaintenance() {
-    return withChecksOfNode().anyMatch(CheckEntry::isMaintenance);
+    return allChecks().anyMatch(CheckEntry::isMaintenance);
   }
 
   public boolean hasCheck(String id) {

@@ -35,7 +35,7 @@ final class CatalogFeeds {
       new NodeIndex.Naming(ServiceEntry::nodeNameOf, NodeRecord::nameOf);
 
   /** Changes within this interval are coalesced into one read. */
-  private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long COALESCE_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final RegistryAccess registry;
   private final DialectLoop loop;
@@ -46,7 +46,7 @@ final class CatalogFeeds {
     this.registry = registry;
     this.loop = loop;
     this.index = index;
-    this.subscriptions = loop.subscriptions(GATHER_NS, this::subjectsOf);
+    this.subscriptions = loop.subscriptions(COALESCE_NS, this::subjectsOf);
   }
 
   Feed of(Namespace namespace) {
@@ -58,7 +58,7 @@ final class CatalogFeeds {
   }
 
   Feed of(ServiceName service) {
-    return ofSubject(service.folded());
+    return ofSubject(service.toLowerCase());
   }
 
   private Feed ofSubject(Object subject) {
@@ -77,7 +77,7 @@ final class CatalogFeeds {
     List<Object> subjects = new ArrayList<>(nodes);
     subjects.add(change.service().namespace());
     if (!change.service().ofNodes()) {
-      subjects.add(change.service().folded());
+      subjects.add(change.service().toLowerCase());
       return subjects;
     }
     // The index may be ahead of this change. That is safe, because an instance that has since left
@@ -87,7 +87,7 @@ final class CatalogFeeds {
       return null;
     }
     for (NodeName node : nodes) {
-      indexed.instancesOn(node).forEach(named -> subjects.add(named.service().folded()));
+      indexed.instancesOn(node).forEach(named -> subjects.add(named.service().toLowerCase()));
     }
     return subjects;
   }

@@ -1,7 +1,7 @@
 package io.mooring.dialect.consul.catalog;
 
-import io.mooring.catalogue.Draft;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.catalogue.InstanceDraft;
+import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
 import io.mooring.dialect.consul.agent.CheckDefinition;
 import io.mooring.dialect.consul.agent.ConsulDetails;
 import io.mooring.dialect.consul.agent.NodeRecord;
@@ -56,7 +56,7 @@ public record CatalogRegistration(Fields body) {
    * Returns whether the request contains node data that cannot be stored in an instance's value,
    * and therefore requires a node record.
    */
-  boolean needsRecord() {
+  boolean needsNodeRecord() {
     return !nodeChecks().isEmpty()
         || body.isSet("NodeMeta")
         || (!body.isSet("Service") && checksOfOtherServices().isEmpty());
@@ -115,19 +115,19 @@ public record CatalogRegistration(Fields body) {
    * @param impliedAddress the node's address if it exists without a record, otherwise empty
    * @param isCallers whether this is the caller's own node
    */
-  public Draft toDraft(
-      Agent agent, @Nullable Draft earlier, String impliedAddress, boolean isCallers) {
-    Draft node;
+  public InstanceDraft toDraft(
+      NodeKey agent, @Nullable InstanceDraft earlier, String impliedAddress, boolean isCallers) {
+    InstanceDraft node;
     if (skipsNodeUpdate() && earlier != null) {
       node = earlier;
     } else if (skipsNodeUpdate() && !impliedAddress.isEmpty()) {
       node = NodeRecord.draft(agent, impliedAddress, Map.of(), null);
       NodeRecord.of(node).setHasAgent();
     } else {
-      Map<String, String> meta = JsonFields.textMap(body, "NodeMeta");
+      Map<String, String> meta = JsonFields.stringMap(body, "NodeMeta");
       node = NodeRecord.draft(agent, body.text("Address"), meta, earlier);
       NodeRecord.of(node)
-          .setInCatalog(body.text("ID"), JsonFields.textMap(body, "TaggedAddresses"));
+          .setInCatalog(body.text("ID"), JsonFields.stringMap(body, "TaggedAddresses"));
       if (!body.isSet("Service") && checksOfOtherServices().isEmpty()) {
         NodeRecord.of(node).setPermanent();
       }

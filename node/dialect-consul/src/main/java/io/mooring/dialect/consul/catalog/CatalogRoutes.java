@@ -8,25 +8,25 @@ import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.dialect.DialectLoop;
-import io.mooring.dialect.Encodings;
+import io.mooring.dialect.EncodingCache;
 import io.mooring.dialect.FoldedNames;
 import io.mooring.dialect.NodeIndex;
 import io.mooring.dialect.NodeIndex.NodeName;
 import io.mooring.dialect.NodeIndex.Revisions;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.dialect.RegistryAccess.Named;
-import io.mooring.dialect.RegistryAccess.Reading;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
+import io.mooring.dialect.RegistryAccess.NamedInstance;
+import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
 import io.mooring.dialect.consul.agent.NodeEntry;
 import io.mooring.dialect.consul.agent.NodeRecord;
 import io.mooring.dialect.consul.agent.ServiceEntry;
-import io.mooring.dialect.consul.http.Answer;
 import io.mooring.dialect.consul.http.BlockingQueries;
-import io.mooring.dialect.consul.http.Call;
 import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.ConsulRequest;
 import io.mooring.dialect.consul.http.Filter;
 import io.mooring.dialect.consul.http.IndexedReads;
 import io.mooring.dialect.consul.http.IndexedReads.Feed;
+import io.mooring.dialect.consul.http.IndexedResult;
 import io.mooring.dialect.consul.http.JsonParts;
 import io.mooring.dialect.consul.http.ReadMode;
 import io.mooring.registry.web.Exchange;
@@ -61,7 +61,7 @@ import org.jspecify.annotations.Nullable;
 public final class CatalogRoutes {
 
   /** How long a default-mode read waits for the leader before it falls back to the local state. */
-  private static final long LEADER_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
+  private static final long LEADER_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
 
   private static final String ANY_STATE = "any";
   private static final Set<String> STATES = Set.of(ANY_STATE, "passing", "warning", "critical");
@@ -72,16 +72,16 @@ public final class CatalogRoutes {
     final SharedNodeIndex nodes;
 
     /** Encoded per-service response fragments, in the format that {@link JsonParts} joins. */
-    private final Encodings<byte[]> parts;
+    private final EncodingCache<byte[]> parts;
 
     public Caches(HttpMemory budget) {
       this.nodes = new SharedNodeIndex(CatalogFeeds.NAMING, budget::resizeNodeIndex);
-      this.parts = new Encodings<>(budget, part -> part.length);
+      this.parts = new EncodingCache<>(budget, part -> part.length);
     }
   }
 
   /** The cache key of a response fragment. */
-  private record Part(String selector, String service) {}
+  private record PartKey(String selector, String service) {}
 
   /**
    * The version of a cached fragment. It covers the instances' nodes too, because the fragment
@@ -95,7 +95,7 @@ public final class CatalogRoutes {
       RegistryAccess.@Nullable Permissions forNodes) {}
 
   /** A catalog reading, with the revisions at which the parts of its view last changed. */
-  private record DatedReading(Reading reading, Revisions revisions) {
+  private record ReadingWithRevisions(CatalogReading reading, Revisions revisions) {
 
     PartVersion versionOf(List<Service> services) {
       boolean seesNodes = reading.mayReadNodes(services.get(0).fullName().namespace());
@@ -107,14 +107,14 @@ public final class CatalogRoutes {
   }
 
   /** Converts an entry to the JSON elements that it contributes to a list. */
-  private interface Shape {
+  private interface EntryRenderer {
     Stream<JsonObject> of(ServiceEntry entry);
   }
 
-  private static final Shape HEALTH = entry -> Stream.of(entry.toHealthJson());
-  private static final Shape CATALOG = entry -> Stream.of(entry.toCatalogJson());
-  private static final Shape CHECKS = ServiceEntry::checksJson;
-  private static final Shape SERVICE = entry -> Stream.of(entry.serviceJson());
+  private static final EntryRenderer HEALTH = entry -> Stream.of(entry.toHealthJson());
+  private static final EntryRenderer CATALOG = entry -> Stream.of(entry.toCatalogJson());
+  private static final EntryRenderer CHECKS = ServiceEntry::checksJson;
+  private static final EntryRenderer SERVICE = entry -> Stream.of(entry.serviceJson());
 
   private final RegistryAccess registry;
   private final DialectLoop loop;
@@ -138,9 +138,9 @@ public final class CatalogRoutes {
   }
 
   public void addTo(ConsulApi api) {
-    api.add("GET", "health/service/", call -> oneService(call, HEALTH));
-    api.add("GET", "catalog/service/", call -> oneService(call, CATALOG));
-    api.add("GET", "health/checks/", call -> oneService(call, CHECKS));
+    api.add("GET", "health/service/", call -> serveService(call, HEALTH));
+    api.add("GET", "catalog/service/", call -> serveService(call, CATALOG));
+    api.add("GET", "health/checks/", call -> serveService(call, CHECKS));
     api.add("GET", "health/state/", this::checksInState);
     api.add("GET", "catalog/services", this::serviceNames);
     api.add("GET", "catalog/nodes", this::nodes);
@@ -154,14 +154,14 @@ public final class CatalogRoutes {
 
   // Services.
 
-  private Future<HttpReply> oneService(Call call, Shape ofRoute) {
-    String name = RegistryAccess.segment(call.requiredRest("service name"));
-    Shape shape = filtered(call, ofRoute);
+  private Future<HttpReply> serveService(ConsulRequest call, EntryRenderer ofRoute) {
+    String name = RegistryAccess.escapeSegment(call.requiredPathSuffix("service name"));
+    EntryRenderer shape = filtered(call, ofRoute);
     Predicate<ServiceEntry> wanted = wanted(call);
     Namespace namespace = call.namespace();
-    Part key = new Part(call.selector(), name);
+    PartKey key = new PartKey(call.selector(), name);
     call.exchange()
-        .watches(
+        .setWatchedServices(
             new HttpTraffic.Interest(
                 service ->
                     service.namespace().equals(namespace) && service.name().equalsIgnoreCase(name),
@@ -171,29 +171,29 @@ public final class CatalogRoutes {
         feeds.of(new ServiceName(namespace, name)),
         first -> {
           // Skip the node index if no node has ever been stored, because it would add nothing.
-          DatedReading dated =
+          ReadingWithRevisions dated =
               first.view().nodes().revision() == 0
-                  ? new DatedReading(first, Revisions.of(first.view()))
-                  : dated(first);
-          Reading reading = dated.reading;
+                  ? new ReadingWithRevisions(first, Revisions.of(first.view()))
+                  : withRevisions(first);
+          CatalogReading reading = dated.reading;
           List<Service> services = caches.names.named(reading.view(), namespace, name);
           long revision = reading.view().revision();
           if (services.isEmpty()) {
             // There is no record of when an empty service last changed, so use the current revision
             // as its index.
             return Future.succeededFuture(
-                new Answer(JsonParts.array(List.of()), revision, revision));
+                new IndexedResult(JsonParts.array(List.of()), revision, revision));
           }
           long ofInstances =
               Math.max(
                   services.stream().mapToLong(Service::revision).max().orElseThrow(),
-                  caches.names.lastDeparture(reading.view(), namespace, name));
+                  caches.names.lastRemovalRevision(reading.view(), namespace, name));
           long index = Math.max(ofInstances, dated.revisions.ofNodes(services));
           Supplier<byte[]> encode = () -> encode(entries(reading, services, call, wanted), shape);
           return caches
               .parts
               .get(loop, key, dated.versionOf(services), encode)
-              .map(part -> new Answer(JsonParts.array(List.of(part)), index, revision));
+              .map(part -> new IndexedResult(JsonParts.array(List.of(part)), index, revision));
         });
   }
 
@@ -201,23 +201,23 @@ public final class CatalogRoutes {
    * Adds last-change revisions to a reading. If the node index is not ready, this does not wait for
    * it, and conservatively treats any change as affecting every part of the view.
    */
-  private DatedReading dated(Reading reading) {
+  private ReadingWithRevisions withRevisions(CatalogReading reading) {
     NodeIndex.Snapshot index = caches.nodes.poll(reading.view(), loop);
     return index == null
-        ? new DatedReading(reading, Revisions.of(reading.view()))
-        : new DatedReading(reading.at(index.view()), index.revisions());
+        ? new ReadingWithRevisions(reading, Revisions.of(reading.view()))
+        : new ReadingWithRevisions(reading.at(index.view()), index.revisions());
   }
 
-  private Future<HttpReply> checksInState(Call call) {
-    String state = call.requiredRest("check state");
+  private Future<HttpReply> checksInState(ConsulRequest call) {
+    String state = call.requiredPathSuffix("check state");
     if (!STATES.contains(state)) {
       throw Exchange.invalid("the state must be any, passing, warning or critical");
     }
-    Shape checks = selected(call, ServiceEntry::atLeastOneCheckJson);
+    EntryRenderer checks = applySelection(call, ServiceEntry::atLeastOneCheckJson);
     Predicate<JsonObject> filter = filterOf(call, CHECKS);
     Predicate<JsonObject> inState =
         check -> state.equals(ANY_STATE) || state.equals(check.getString("Status"));
-    Shape shape = entry -> checks.of(entry).filter(inState);
+    EntryRenderer shape = entry -> checks.of(entry).filter(inState);
     return serveAllServices(
         call,
         indexed::ofCatalogue,
@@ -237,8 +237,8 @@ public final class CatalogRoutes {
    * Serves {@code catalog/services}. Gateways rely on this blocking query to detect every change,
    * so it returns even if the service names are unchanged.
    */
-  private Future<HttpReply> serviceNames(Call call) {
-    Shape shape = selected(call, CATALOG);
+  private Future<HttpReply> serviceNames(ConsulRequest call) {
+    EntryRenderer shape = applySelection(call, CATALOG);
     PartEncoder encoder = (name, entries) -> encodeNameAndTags(name, entries, shape);
     return serveAllServices(
         call, indexed::ofCatalogueIndex, dated -> JsonParts.object(parts(call, dated, encoder)));
@@ -248,7 +248,7 @@ public final class CatalogRoutes {
    * Encodes one field that maps the service name to the tags of all selected instances. Returns no
    * bytes if no instance is selected.
    */
-  private byte[] encodeNameAndTags(String name, Stream<ServiceEntry> entries, Shape shape) {
+  private byte[] encodeNameAndTags(String name, Stream<ServiceEntry> entries, EntryRenderer shape) {
     Set<String> tags = new TreeSet<>();
     boolean anySelected = false;
     for (Iterator<ServiceEntry> all = entries.iterator(); all.hasNext(); ) {
@@ -264,7 +264,7 @@ public final class CatalogRoutes {
 
   // Nodes. A node without a record exists implicitly through its instances.
 
-  private Future<HttpReply> nodes(Call call) {
+  private Future<HttpReply> nodes(ConsulRequest call) {
     Predicate<JsonObject> filter = filterOf(call, entry -> Stream.of(entry.node().toJson()));
     Namespace namespace = call.namespace();
     return serveIndexed(
@@ -274,13 +274,13 @@ public final class CatalogRoutes {
         (reading, index) -> {
           Map<String, Supplier<NodeEntry>> byName = new TreeMap<>();
           for (Instance stored : NodeRecord.allOf(reading.view(), call.namespace())) {
-            if (reading.selection().has(stored)) {
+            if (reading.selection().matches(stored)) {
               byName.put(NodeRecord.nameOf(stored), () -> entryOf(stored, call));
             }
           }
           for (NodeName node : index.nodesIn(namespace)) {
             index.instancesOn(node).stream()
-                .filter(named -> reading.selection().has(named.instance()))
+                .filter(named -> reading.selection().matches(named.instance()))
                 .findFirst()
                 .ifPresent(
                     one -> byName.putIfAbsent(node.name(), () -> nodeOf(one, reading, call)));
@@ -294,25 +294,27 @@ public final class CatalogRoutes {
         });
   }
 
-  private static Stream<NodeEntry> storedNodes(Reading reading, Call call) {
+  private static Stream<NodeEntry> storedNodes(CatalogReading reading, ConsulRequest call) {
     Iterable<Instance> all = NodeRecord.allOf(reading.view(), call.namespace());
     return StreamSupport.stream(all.spliterator(), false)
-        .filter(reading.selection()::has)
+        .filter(reading.selection()::matches)
         .map(stored -> entryOf(stored, call));
   }
 
-  private static NodeEntry entryOf(Instance storedNode, Call call) {
+  private static NodeEntry entryOf(Instance storedNode, ConsulRequest call) {
     return NodeEntry.of(storedNode, "", call.settings().datacenter());
   }
 
-  private static NodeEntry nodeOf(Named named, Reading reading, Call call) {
+  private static NodeEntry nodeOf(NamedInstance named, CatalogReading reading, ConsulRequest call) {
     return ServiceEntry.of(named, reading, call.settings().datacenter()).node();
   }
 
   /** Lists a node's services. As in Consul, an unknown node gets 200 with a route-specific body. */
   private Future<HttpReply> servicesOfNode(
-      Call call, Function<Stream<JsonObject>, HttpReply> collect, @Nullable JsonObject ifUnknown) {
-    Shape shape = selected(call, SERVICE);
+      ConsulRequest call,
+      Function<Stream<JsonObject>, HttpReply> collect,
+      @Nullable JsonObject ifUnknown) {
+    EntryRenderer shape = applySelection(call, SERVICE);
     return serveNode(
         call,
         HttpReply.json(200, ifUnknown),
@@ -331,9 +333,9 @@ public final class CatalogRoutes {
     return JsonParts.array(List.of(json.elements(services)));
   }
 
-  private Future<HttpReply> checksOfNode(Call call) {
+  private Future<HttpReply> checksOfNode(ConsulRequest call) {
     Predicate<JsonObject> filter = filterOf(call, CHECKS);
-    Shape ofServices = selected(call, CHECKS);
+    EntryRenderer ofServices = applySelection(call, CHECKS);
     return serveNode(
         call,
         JsonParts.array(List.of()),
@@ -344,8 +346,10 @@ public final class CatalogRoutes {
   }
 
   private Future<HttpReply> serveNode(
-      Call call, HttpReply unknown, BiFunction<NodeEntry, Stream<ServiceEntry>, HttpReply> query) {
-    NodeName name = new NodeName(call.namespace(), call.requiredRest("node name"));
+      ConsulRequest call,
+      HttpReply unknown,
+      BiFunction<NodeEntry, Stream<ServiceEntry>, HttpReply> query) {
+    NodeName name = new NodeName(call.namespace(), call.requiredPathSuffix("node name"));
     return serveIndexed(
         call,
         feeds.of(name),
@@ -359,22 +363,23 @@ public final class CatalogRoutes {
   }
 
   private static @Nullable NodeEntry findNode(
-      Call call, Reading reading, List<ListedInstance> onNode) {
-    Instance stored = NodeRecord.find(reading.view(), new Agent(call.namespace(), call.rest()));
-    if (stored != null && reading.selection().has(stored)) {
+      ConsulRequest call, CatalogReading reading, List<ListedInstance> onNode) {
+    Instance stored =
+        NodeRecord.find(reading.view(), new NodeKey(call.namespace(), call.pathSuffix()));
+    if (stored != null && reading.selection().matches(stored)) {
       return entryOf(stored, call);
     }
     if (!onNode.isEmpty()) {
       return nodeOf(onNode.get(0).named(), reading, call);
     }
-    return call.namesOwnNode() ? NodeEntry.ofCaller(call, reading) : null;
+    return call.targetsCallerNode() ? NodeEntry.ofCaller(call, reading) : null;
   }
 
   // Shared helpers.
 
   /** Creates the source for a blocking query, which determines what counts as a change. */
   private interface SourceFactory {
-    BlockingQueries.Source of(Feed feed, Supplier<Future<Answer>> read);
+    BlockingQueries.Source of(Feed feed, Supplier<Future<IndexedResult>> read);
   }
 
   /** Encodes one service's fragment of a response. */
@@ -383,15 +388,16 @@ public final class CatalogRoutes {
   }
 
   /** Returns one fragment per service, re-encoding only the services that have changed. */
-  private List<byte[]> parts(Call call, DatedReading dated, PartEncoder encoder) {
-    Reading reading = dated.reading;
+  private List<byte[]> parts(ConsulRequest call, ReadingWithRevisions dated, PartEncoder encoder) {
+    CatalogReading reading = dated.reading;
     String selector = call.selector();
     List<byte[]> parts = new ArrayList<>();
-    for (List<Service> services : caches.names.in(reading.view(), call.namespace()).values()) {
+    for (List<Service> services :
+        caches.names.byLowercaseName(reading.view(), call.namespace()).values()) {
       String name = services.get(0).name();
       Supplier<byte[]> encode =
           () -> encoder.encode(name, entries(reading, services, call, entry -> true));
-      parts.add(caches.parts.get(new Part(selector, name), dated.versionOf(services), encode));
+      parts.add(caches.parts.get(new PartKey(selector, name), dated.versionOf(services), encode));
     }
     return parts;
   }
@@ -400,29 +406,29 @@ public final class CatalogRoutes {
    * Serves a query that any change in the namespace can affect. The query runs off the event loop.
    */
   private Future<HttpReply> serveAllServices(
-      Call call, SourceFactory sources, Function<DatedReading, HttpReply> query) {
+      ConsulRequest call, SourceFactory sources, Function<ReadingWithRevisions, HttpReply> query) {
     Namespace namespace = call.namespace();
     return serve(
         call,
         feeds.of(namespace),
         sources,
         reading -> {
-          DatedReading dated = dated(reading);
+          ReadingWithRevisions dated = withRevisions(reading);
           long index = dated.revisions.ofNamespace(namespace);
           long revision = dated.reading.view().revision();
-          return loop.offLoop(() -> new Answer(query.apply(dated), index, revision));
+          return loop.offLoop(() -> new IndexedResult(query.apply(dated), index, revision));
         });
   }
 
   /** Serves a query that needs the node index. The query runs off the event loop. */
   private Future<HttpReply> serveIndexed(
-      Call call,
+      ConsulRequest call,
       Feed feed,
       ToLongFunction<NodeIndex.Snapshot> lastChange,
-      BiFunction<Reading, NodeIndex.Snapshot, HttpReply> query) {
-    BiFunction<Reading, NodeIndex.Snapshot, Answer> answer =
+      BiFunction<CatalogReading, NodeIndex.Snapshot, HttpReply> query) {
+    BiFunction<CatalogReading, NodeIndex.Snapshot, IndexedResult> response =
         (reading, index) ->
-            new Answer(
+            new IndexedResult(
                 query.apply(reading.at(index.view()), index),
                 lastChange.applyAsLong(index),
                 index.view().revision());
@@ -433,22 +439,26 @@ public final class CatalogRoutes {
             caches
                 .nodes
                 .get(reading.view(), loop)
-                .compose(index -> loop.offLoop(() -> answer.apply(reading, index))));
+                .compose(index -> loop.offLoop(() -> response.apply(reading, index))));
   }
 
-  private Future<HttpReply> serve(Call call, Feed feed, Function<Reading, Future<Answer>> query) {
+  private Future<HttpReply> serve(
+      ConsulRequest call, Feed feed, Function<CatalogReading, Future<IndexedResult>> query) {
     return serve(call, feed, indexed::ofCatalogue, query);
   }
 
   private Future<HttpReply> serve(
-      Call call, Feed feed, SourceFactory sources, Function<Reading, Future<Answer>> query) {
+      ConsulRequest call,
+      Feed feed,
+      SourceFactory sources,
+      Function<CatalogReading, Future<IndexedResult>> query) {
     return read(call)
         .compose(
             reading -> {
 
               // A node with no services and no record is visible only to its own callers, so they
               // cannot share a result with other callers.
-              String user = reading.permissions() + (call.namesOwnNode() ? " at home" : "");
+              String user = reading.permissions() + (call.targetsCallerNode() ? " at home" : "");
               BlockingQueries.Source source = sources.of(feed, () -> reread(call).compose(query));
               return query
                   .apply(reading)
@@ -456,13 +466,13 @@ public final class CatalogRoutes {
             });
   }
 
-  private Future<Reading> reread(Call call) {
+  private Future<CatalogReading> reread(ConsulRequest call) {
     boolean consistent = call.mode() == ReadMode.CONSISTENT;
     return registry.read(
-        call.renewedRequester(), consistent ? Consistency.LINEARIZABLE : Consistency.LOCAL);
+        call.requesterWithNewDeadline(), consistent ? Consistency.LINEARIZABLE : Consistency.LOCAL);
   }
 
-  private Future<Reading> read(Call call) {
+  private Future<CatalogReading> read(ConsulRequest call) {
     Requester requester = call.requester();
     if (call.mode() == ReadMode.CONSISTENT) {
       indexed.requireLeader(call);
@@ -472,19 +482,22 @@ public final class CatalogRoutes {
       return registry.read(requester, Consistency.LOCAL);
     }
     return registry
-        .read(requester.withTimeout(LEADER_WAIT_NS), Consistency.LINEARIZABLE)
+        .read(requester.withTimeout(LEADER_TIMEOUT_NS), Consistency.LINEARIZABLE)
         .recover(cause -> registry.read(requester, Consistency.LOCAL));
   }
 
   /** Returns the entries of services whose names differ only in case. */
   private static Stream<ServiceEntry> entries(
-      Reading reading, List<Service> services, Call call, Predicate<ServiceEntry> wanted) {
+      CatalogReading reading,
+      List<Service> services,
+      ConsulRequest call,
+      Predicate<ServiceEntry> wanted) {
     String datacenter = call.settings().datacenter();
     return entriesOf(reading, ListedInstance.allOf(services, reading, datacenter, wanted), call);
   }
 
   private static Stream<ServiceEntry> entriesOf(
-      Reading reading, List<ListedInstance> listed, Call call) {
+      CatalogReading reading, List<ListedInstance> listed, ConsulRequest call) {
     return listed.stream().map(one -> one.toEntry(reading, call.settings().datacenter()));
   }
 
@@ -492,20 +505,20 @@ public final class CatalogRoutes {
    * Restricts a shape to what the request's parameters select. Invalid parameters are rejected
    * immediately.
    */
-  private static Shape selected(Call call, Shape shape) {
-    Shape filtered = filtered(call, shape);
+  private static EntryRenderer applySelection(ConsulRequest call, EntryRenderer shape) {
+    EntryRenderer filtered = filtered(call, shape);
     Predicate<ServiceEntry> wanted = wanted(call);
     return entry -> wanted.test(entry) ? filtered.of(entry) : Stream.empty();
   }
 
   /** Applies the {@code filter} parameter, which is evaluated on the JSON. */
-  private static Shape filtered(Call call, Shape shape) {
+  private static EntryRenderer filtered(ConsulRequest call, EntryRenderer shape) {
     Predicate<JsonObject> filter = filterOf(call, shape);
     return entry -> shape.of(entry).filter(filter);
   }
 
   /** Applies the parameters that can be evaluated before an entry is sorted and encoded. */
-  private static Predicate<ServiceEntry> wanted(Call call) {
+  private static Predicate<ServiceEntry> wanted(ConsulRequest call) {
     boolean onlyPassing = call.isTrue("passing");
     List<String> tags = call.all("tag").stream().filter(tag -> !tag.isEmpty()).toList();
     List<String> nodeMeta = call.all("node-meta");
@@ -516,12 +529,12 @@ public final class CatalogRoutes {
     };
   }
 
-  private static Predicate<JsonObject> filterOf(Call call, Shape shape) {
+  private static Predicate<JsonObject> filterOf(ConsulRequest call, EntryRenderer shape) {
     JsonObject sample = shape.of(ServiceEntry.SAMPLE).findFirst().orElseThrow();
     return Filter.parse(call.text("filter"), sample, call.exchange()::reserve);
   }
 
-  private byte[] encode(Stream<ServiceEntry> entries, Shape shape) {
+  private byte[] encode(Stream<ServiceEntry> entries, EntryRenderer shape) {
     return json.elements(entries.flatMap(shape::of));
   }
 }

@@ -8,11 +8,11 @@ import io.mooring.dialect.InstanceAccess;
 import io.mooring.dialect.NodeIndex;
 import io.mooring.dialect.NodeIndex.NodeName;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.dialect.RegistryAccess.Named;
-import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
+import io.mooring.dialect.RegistryAccess.NamedInstance;
 import io.mooring.dialect.consul.agent.AgentIndex;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
 import io.mooring.dialect.consul.agent.AgentTable.LocalId;
+import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
 import io.mooring.dialect.consul.agent.AgentWrites;
 import io.mooring.dialect.consul.agent.CheckDefinition;
 import io.mooring.dialect.consul.agent.ConsulDetails;
@@ -21,9 +21,9 @@ import io.mooring.dialect.consul.agent.NodeWrites;
 import io.mooring.dialect.consul.agent.ServiceDefinition;
 import io.mooring.dialect.consul.agent.ServiceDefinition.OtherChecks;
 import io.mooring.dialect.consul.agent.ServiceEntry;
-import io.mooring.dialect.consul.http.Call;
 import io.mooring.dialect.consul.http.ConsulApi;
 import io.mooring.dialect.consul.http.ConsulLimits;
+import io.mooring.dialect.consul.http.ConsulRequest;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
@@ -72,14 +72,14 @@ public final class CatalogWrites {
     api.add("PUT", "catalog/deregister", this::deregister).body(ConsulLimits.DEFINITION_BYTES);
   }
 
-  private Future<HttpReply> register(Call call) {
+  private Future<HttpReply> register(ConsulRequest call) {
     Fields body = call.body();
     call.requireInScope(body.object("Service"));
     CatalogRegistration sent = new CatalogRegistration(body);
     return index
         .requireWriteOfAnyInstance(call)
         .compose(allowed -> index.readCurrent(call.requester()))
-        .compose(reading -> new Registration(call, reading, sent).write())
+        .compose(reading -> new RegisterRequest(call, reading, sent).write())
         .map(DONE);
   }
 
@@ -87,26 +87,27 @@ public final class CatalogWrites {
    * One {@code catalog/register} request. Its keys are not written atomically, so it validates as
    * much as possible before the first write.
    */
-  private final class Registration {
-    private final Call call;
-    private final Reading reading;
+  private final class RegisterRequest {
+    private final ConsulRequest call;
+    private final CatalogReading reading;
     private final CatalogRegistration sent;
-    private final Agent agent;
+    private final NodeKey agent;
 
-    Registration(Call call, Reading reading, CatalogRegistration sent) {
+    RegisterRequest(ConsulRequest call, CatalogReading reading, CatalogRegistration sent) {
       this.call = call;
       this.reading = reading;
       this.sent = sent;
-      this.agent = new Agent(call.namespace(), sent.node());
+      this.agent = new NodeKey(call.namespace(), sent.node());
     }
 
     Future<?> write() {
-      ServiceDefinition service = sent.service(presentAddress());
+      ServiceDefinition service = sent.service(currentAddress());
       Map<InstanceName, List<CheckDefinition>> otherChecks = new LinkedHashMap<>();
       List<Future<?>> permissions = new ArrayList<>();
       sent.checksOfOtherServices()
           .forEach(
-              (id, checks) -> permissions.add(owner(id).map(it -> otherChecks.put(it, checks))));
+              (id, checks) ->
+                  permissions.add(findWritableService(id).map(it -> otherChecks.put(it, checks))));
       if (service != null) {
         InstanceName name = service.details().nameIn(agent.namespace());
         permissions.add(instances.requireWrite(call.requester(), name));
@@ -123,21 +124,21 @@ public final class CatalogWrites {
     }
 
     /** Returns the node's current address, or an empty string if the node does not exist. */
-    private String presentAddress() {
+    private String currentAddress() {
       Instance stored = NodeRecord.find(reading.view(), agent);
       if (stored != null) {
         return NodeRecord.of(stored).address();
       }
-      return isCallers() ? call.exchange().caller() : index.table().addressOf(agent);
+      return isCallerNode() ? call.exchange().callerAddress() : index.table().addressOf(agent);
     }
 
-    private boolean isCallers() {
+    private boolean isCallerNode() {
       return agent.node().equals(call.node());
     }
 
-    private Future<InstanceName> owner(String serviceId) {
+    private Future<InstanceName> findWritableService(String serviceId) {
       return index
-          .accessible(call, reading, index.table().find(agent, LocalId.ofService(serviceId)))
+          .filterAccessible(call, reading, index.table().find(agent, LocalId.ofService(serviceId)))
           .compose(
               found -> {
                 if (found.isEmpty()) {
@@ -155,15 +156,15 @@ public final class CatalogWrites {
      * node stays implicit, so permission for the service alone is enough.
      */
     private Future<?> writeNode() {
-      String address = presentAddress();
+      String address = currentAddress();
       if (sent.skipsNodeUpdate() && !address.isEmpty() && sent.nodeChecks().isEmpty()) {
         return Future.succeededFuture();
       }
       return index
-          .writable(call, List.of(NodeRecord.keyOf(agent)))
+          .filterWritable(call, List.of(NodeRecord.keyOf(agent)))
           .compose(
               writable -> {
-                if (writable.isEmpty() && !sent.needsRecord()) {
+                if (writable.isEmpty() && !sent.needsNodeRecord()) {
                   return Future.succeededFuture();
                 }
                 return nodeWrites
@@ -171,7 +172,7 @@ public final class CatalogWrites {
                         call,
                         agent,
                         List.of(),
-                        earlier -> sent.toDraft(agent, earlier, address, isCallers()))
+                        earlier -> sent.toDraft(agent, earlier, address, isCallerNode()))
                     .mapEmpty();
               });
     }
@@ -187,12 +188,12 @@ public final class CatalogWrites {
     }
   }
 
-  private Future<HttpReply> deregister(Call call) {
+  private Future<HttpReply> deregister(ConsulRequest call) {
     Fields body = call.body();
     if (!body.isSet("Node")) {
       throw Exchange.invalid("Must provide node");
     }
-    Agent agent = new Agent(call.namespace(), body.text("Node"));
+    NodeKey agent = new NodeKey(call.namespace(), body.text("Node"));
     String serviceId = body.text("ServiceID");
     String checkId = body.text("CheckID");
     Future<Boolean> removed =
@@ -201,7 +202,9 @@ public final class CatalogWrites {
         .compose(any -> index.requireWriteOfAnyInstance(call))
         .compose(allowed -> index.readCurrent(call.requester()))
         .compose(
-            reading -> new Removal(call, reading, agent, removed.result()).of(serviceId, checkId))
+            reading ->
+                new DeregisterRequest(call, reading, agent, removed.result())
+                    .remove(serviceId, checkId))
         .map(DONE);
   }
 
@@ -209,26 +212,27 @@ public final class CatalogWrites {
    * Removes the instances that this member currently has under the service ID, and returns whether
    * any existed. The write also brings the member up to date, which saves a linearizable read.
    */
-  private Future<Boolean> removeKnown(Call call, Agent agent, String serviceId) {
+  private Future<Boolean> removeKnown(ConsulRequest call, NodeKey agent, String serviceId) {
     return index
         .read(call.requester(), Consistency.LOCAL)
         .compose(
             reading ->
-                index.writable(call, index.table().find(agent, LocalId.ofService(serviceId))))
+                index.filterWritable(call, index.table().find(agent, LocalId.ofService(serviceId))))
         .compose(
             names ->
-                AgentWrites.forAll(names, name -> instances.deregister(call.requester(), name)));
+                AgentWrites.writeAll(names, name -> instances.deregister(call.requester(), name)));
   }
 
-  private final class Removal {
-    private final Call call;
-    private final Reading reading;
-    private final Agent agent;
+  private final class DeregisterRequest {
+    private final ConsulRequest call;
+    private final CatalogReading reading;
+    private final NodeKey agent;
 
     /** Whether {@link #removeKnown} found the service. */
     private final boolean removedKnown;
 
-    Removal(Call call, Reading reading, Agent agent, boolean removedKnown) {
+    DeregisterRequest(
+        ConsulRequest call, CatalogReading reading, NodeKey agent, boolean removedKnown) {
       this.removedKnown = removedKnown;
       this.call = call;
       this.reading = reading;
@@ -239,38 +243,40 @@ public final class CatalogWrites {
      * Removes the service if one is given, otherwise the check if one is given, otherwise the node
      * and its services.
      */
-    Future<?> of(String serviceId, String checkId) {
+    Future<?> remove(String serviceId, String checkId) {
       if (!serviceId.isEmpty()) {
-        return ofService(serviceId);
+        return removeService(serviceId);
       }
-      return checkId.isEmpty() ? ofNode() : ofCheck(checkId);
+      return checkId.isEmpty() ? removeNode() : removeCheck(checkId);
     }
 
-    private Future<?> ofService(String id) {
+    private Future<?> removeService(String id) {
       List<InstanceName> own = index.table().find(agent, LocalId.ofService(id));
       if (removedKnown || !own.isEmpty()) {
-        return removeOwn(own);
+        return removeConsulInstances(own);
       }
-      return removeOthers(entry -> entry.service().id().equals(id));
+      return removeOtherApiInstances(entry -> entry.service().id().equals(id));
     }
 
     /**
      * Removes the node and its instances. Instances from other APIs go first, because their removal
      * may be rejected.
      */
-    private Future<?> ofNode() {
+    private Future<?> removeNode() {
       boolean hasRecord = NodeRecord.find(reading.view(), agent) != null;
-      return removeOthers(any -> true)
-          .compose(done -> removeOwn(index.table().allOf(agent)))
-          .compose(done -> removeOwn(hasRecord ? List.of(NodeRecord.keyOf(agent)) : List.of()));
+      return removeOtherApiInstances(any -> true)
+          .compose(done -> removeConsulInstances(index.table().instancesOf(agent)))
+          .compose(
+              done ->
+                  removeConsulInstances(hasRecord ? List.of(NodeRecord.keyOf(agent)) : List.of()));
     }
 
-    private Future<?> ofCheck(String id) {
-      List<InstanceName> holders = index.holders(reading, agent, LocalId.ofCheck(id));
+    private Future<?> removeCheck(String id) {
+      List<InstanceName> holders = index.findOwners(reading, agent, LocalId.ofCheck(id));
       if (!holders.isEmpty()) {
         return forAccessible(holders, name -> agentWrites.removeCheck(call, agent, name, id));
       }
-      return listed(entry -> entry.hasCheck(id))
+      return findListed(entry -> entry.hasCheck(id))
           .map(
               found -> {
                 if (!found.isEmpty()) {
@@ -282,29 +288,29 @@ public final class CatalogWrites {
               });
     }
 
-    private Future<?> removeOwn(List<InstanceName> names) {
+    private Future<?> removeConsulInstances(List<InstanceName> names) {
       return forAccessible(names, name -> instances.deregister(call.requester(), name));
     }
 
     private Future<?> forAccessible(
         List<InstanceName> names, Function<InstanceName, Future<?>> write) {
       return index
-          .accessible(call, reading, names)
+          .filterAccessible(call, reading, names)
           .compose(accessible -> Future.all(accessible.stream().map(write).toList()));
     }
 
-    private Future<?> removeOthers(Predicate<ServiceEntry> wanted) {
-      return listed(wanted)
+    private Future<?> removeOtherApiInstances(Predicate<ServiceEntry> wanted) {
+      return findListed(wanted)
           .compose(
               found ->
                   Future.all(
                       found.stream()
-                          .filter(named -> !ConsulDetails.isConsuls(named.instance()))
-                          .map(this::removeOther)
+                          .filter(named -> !ConsulDetails.isConsulInstance(named.instance()))
+                          .map(this::removeOtherApiInstance)
                           .toList()));
     }
 
-    private Future<?> removeOther(Named named) {
+    private Future<?> removeOtherApiInstance(NamedInstance named) {
       String key = new String(named.instance().key(), StandardCharsets.UTF_8);
       if (!key.equals(named.name().servingKey()) && !key.equals(named.name().standbyKey())) {
         throw Exchange.invalid(
@@ -314,17 +320,18 @@ public final class CatalogWrites {
     }
 
     /** Returns the matching instances among those that the caller sees on the node. */
-    private Future<List<Named>> listed(Predicate<ServiceEntry> wanted) {
+    private Future<List<NamedInstance>> findListed(Predicate<ServiceEntry> wanted) {
       return nodes
           .get(reading.view(), loop)
           .compose(indexed -> loop.offLoop(() -> listedIn(indexed, wanted)));
     }
 
-    private List<Named> listedIn(NodeIndex.Snapshot indexed, Predicate<ServiceEntry> wanted) {
-      Reading current = reading.at(indexed.view());
+    private List<NamedInstance> listedIn(
+        NodeIndex.Snapshot indexed, Predicate<ServiceEntry> wanted) {
+      CatalogReading current = reading.at(indexed.view());
       String datacenter = call.settings().datacenter();
       return indexed.instancesOn(new NodeName(agent.namespace(), agent.node())).stream()
-          .filter(named -> current.selection().has(named.instance()))
+          .filter(named -> current.selection().matches(named.instance()))
           .filter(named -> wanted.test(ServiceEntry.of(named, current, datacenter)))
           .toList();
     }

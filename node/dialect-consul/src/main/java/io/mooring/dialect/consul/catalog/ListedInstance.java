@@ -2,8 +2,8 @@ package io.mooring.dialect.consul.catalog;
 
 import io.mooring.catalogue.Service;
 import io.mooring.dialect.FoldedNames;
-import io.mooring.dialect.RegistryAccess.Named;
-import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
+import io.mooring.dialect.RegistryAccess.NamedInstance;
 import io.mooring.dialect.consul.agent.ServiceEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,7 +18,7 @@ import java.util.function.Predicate;
  * @param id the service ID on that node
  * @param weight the weight reported to Consul clients
  */
-record ListedInstance(Named named, String node, String id, int weight) {
+record ListedInstance(NamedInstance named, String node, String id, int weight) {
 
   /** Keeps the order stable, because Go watches compare entire responses. */
   private static final Comparator<ListedInstance> BY_NODE_AND_ID =
@@ -37,15 +37,18 @@ record ListedInstance(Named named, String node, String id, int weight) {
    * @param wanted selects the entries to list; the others still affect the choice of weights
    */
   static List<ListedInstance> allOf(
-      List<Service> services, Reading reading, String datacenter, Predicate<ServiceEntry> wanted) {
+      List<Service> services,
+      CatalogReading reading,
+      String datacenter,
+      Predicate<ServiceEntry> wanted) {
     List<ListedInstance> listed = new ArrayList<>();
     ListedInstance first = null;
     boolean sameScale = true;
-    for (Named named : reading.instances(services)) {
+    for (NamedInstance named : reading.instances(services)) {
       ServiceEntry entry = ServiceEntry.of(named, reading, datacenter);
       ListedInstance one = of(named, entry);
       first = first == null ? one : first;
-      sameScale &= one.hasScaleOf(first);
+      sameScale &= one.hasSameWeightRatio(first);
       if (wanted.test(entry)) {
         listed.add(one);
       }
@@ -62,15 +65,16 @@ record ListedInstance(Named named, String node, String id, int weight) {
    * Lists the instances that the caller may see on one node. As in reads under {@code agent}, each
    * keeps its own weight, regardless of the instances on other nodes.
    */
-  static List<ListedInstance> onNode(List<Named> instances, Reading reading, String datacenter) {
+  static List<ListedInstance> onNode(
+      List<NamedInstance> instances, CatalogReading reading, String datacenter) {
     return instances.stream()
-        .filter(named -> reading.selection().has(named.instance()))
+        .filter(named -> reading.selection().matches(named.instance()))
         .map(named -> of(named, ServiceEntry.of(named, reading, datacenter)))
         .sorted(BY_SERVICE_AND_ID)
         .toList();
   }
 
-  private static ListedInstance of(Named named, ServiceEntry entry) {
+  private static ListedInstance of(NamedInstance named, ServiceEntry entry) {
     int weight = entry.service().weights().passing();
     return new ListedInstance(named, entry.node().name(), entry.service().id(), weight);
   }
@@ -79,11 +83,11 @@ record ListedInstance(Named named, String node, String id, int weight) {
     return named.instance().weight();
   }
 
-  private boolean hasScaleOf(ListedInstance other) {
+  private boolean hasSameWeightRatio(ListedInstance other) {
     return (long) weight * other.catalogueWeight() == (long) other.weight * catalogueWeight();
   }
 
-  ServiceEntry toEntry(Reading reading, String datacenter) {
+  ServiceEntry toEntry(CatalogReading reading, String datacenter) {
     return ServiceEntry.of(named, reading, datacenter).withWeight(weight);
   }
 }

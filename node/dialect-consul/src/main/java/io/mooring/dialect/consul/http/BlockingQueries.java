@@ -79,13 +79,13 @@ public final class BlockingQueries {
      * Returns whether the member is lagging, or has been without a leader for longer than an
      * election takes.
      */
-    boolean hasLostLeader();
+    boolean isLeaderlessOrLagging();
   }
 
   /** The data that a query selects. */
   public interface Source {
     /** Reads the current result with the user's current permissions. May throw. */
-    Future<Answer> read();
+    Future<IndexedResult> read();
 
     /**
      * Subscribes to changes after the revision that may affect the result. Returns an action that
@@ -142,7 +142,7 @@ public final class BlockingQueries {
    * All waiters except {@code ?stale} ones. While there are any, a timer checks for loss of the
    * leader.
    */
-  private final Set<Waiter> relyingOnLeader = new LinkedHashSet<>();
+  private final Set<Waiter> leaderDependentWaiters = new LinkedHashSet<>();
 
   private boolean checkingLeader;
   private boolean closed;
@@ -155,7 +155,7 @@ public final class BlockingQueries {
    * Returns whether the request must wait instead of receiving {@code first} immediately. {@code
    * clientIndex} is 0 if the client sent none.
    */
-  boolean mustWait(long clientIndex, Answer first) {
+  boolean mustWait(long clientIndex, IndexedResult first) {
     return !closed && clientIndex != 0 && first.index() <= clientIndex;
   }
 
@@ -164,21 +164,21 @@ public final class BlockingQueries {
    *
    * @param first the result of the request's initial read
    */
-  Waiter add(Request request, Answer first, Source source) {
+  Waiter add(Request request, IndexedResult first, Source source) {
     Topic topic =
         topics.computeIfAbsent(
             new TopicKey(request.topic(), request.mode()), key -> new Topic(key, source, first));
     Waiter waiter = new Waiter(topic, request, first.revision());
     if (request.mode() != ReadMode.STALE) {
-      relyingOnLeader.add(waiter);
-      planLeaderCheck();
+      leaderDependentWaiters.add(waiter);
+      scheduleLeaderCheck();
     }
     topic.add(waiter, first);
     return waiter;
   }
 
-  private void planLeaderCheck() {
-    if (!checkingLeader && !relyingOnLeader.isEmpty()) {
+  private void scheduleLeaderCheck() {
+    if (!checkingLeader && !leaderDependentWaiters.isEmpty()) {
       checkingLeader = true;
       member.timer(LEADER_CHECK_NS, this::checkLeader);
     }
@@ -186,10 +186,10 @@ public final class BlockingQueries {
 
   private void checkLeader() {
     checkingLeader = false;
-    if (member.hasLostLeader()) {
-      List.copyOf(relyingOnLeader).forEach(Waiter::onLeaderLost);
+    if (member.isLeaderlessOrLagging()) {
+      List.copyOf(leaderDependentWaiters).forEach(Waiter::onLeaderLost);
     }
-    planLeaderCheck();
+    scheduleLeaderCheck();
   }
 
   /** Responds to all waiting requests, and prevents new ones from waiting. */
@@ -217,7 +217,7 @@ public final class BlockingQueries {
      */
     private final boolean clientWasAhead;
 
-    private final Promise<Answer> answer = Promise.promise();
+    private final Promise<IndexedResult> response = Promise.promise();
     private final Runnable cancelTimeout;
 
     private Waiter(Topic topic, Request request, long firstRevision) {
@@ -230,8 +230,8 @@ public final class BlockingQueries {
     }
 
     /** Completes with the result and the index to send to the client. */
-    Future<Answer> answer() {
-      return answer.future();
+    Future<IndexedResult> respond() {
+      return response.future();
     }
 
     /** Returns the topic's reply, which stays in memory while the request waits. */
@@ -241,48 +241,48 @@ public final class BlockingQueries {
 
     /** Ends the wait because the client has disconnected. */
     void cancel() {
-      if (leave()) {
-        answer.fail(Exchange.error(Code.CANCELLED, "the client disconnected"));
+      if (unregister()) {
+        response.fail(Exchange.error(Code.CANCELLED, "the client disconnected"));
       }
     }
 
     /** Ends the wait although no change is known, for example on timeout. */
     private void release() {
-      if (!leave()) {
+      if (!unregister()) {
         return;
       }
       // A streamed result needs a fresh read, because its tail is read at the result's revision,
       // which may have been compacted by now.
       if (mode == ReadMode.CONSISTENT || topic.latest.tail() != null) {
-        topic.readSource().map(this::withIndexAfterNewRead).onComplete(answer);
+        topic.readSource().map(this::withIndexAfterReread).onComplete(response);
       } else {
-        answer.complete(withUnchangedIndex(topic.latest));
+        response.complete(withUnchangedIndex(topic.latest));
       }
     }
 
     private void onLeaderLost() {
       if (mode == ReadMode.CONSISTENT || topic.source.needsLeader()) {
-        if (leave()) {
-          answer.fail(EtcdError.NO_LEADER.exception());
+        if (unregister()) {
+          response.fail(EtcdError.NO_LEADER.exception());
         }
       } else if (member.nowNs() - startNs >= MIN_LEADERLESS_WAIT_NS) {
         release();
       }
     }
 
-    private Answer withIndexAfterNewRead(Answer result) {
-      boolean news = isNews(result, !result.hasContentOf(topic.latest));
-      return news ? withGreaterIndex(result) : withUnchangedIndex(result);
+    private IndexedResult withIndexAfterReread(IndexedResult result) {
+      boolean changed = isChangeForClient(result, !result.hasSameContent(topic.latest));
+      return changed ? withGreaterIndex(result) : withUnchangedIndex(result);
     }
 
-    private Answer withUnchangedIndex(Answer result) {
+    private IndexedResult withUnchangedIndex(IndexedResult result) {
       if (member.revision() < clientIndex) {
         return result;
       }
       return result.withIndex(Math.max(clientIndex, result.index()));
     }
 
-    private boolean isNews(Answer result, boolean contentChanged) {
+    private boolean isChangeForClient(IndexedResult result, boolean contentChanged) {
       if (result.revision() <= knownRevision) {
         return false;
       }
@@ -294,22 +294,22 @@ public final class BlockingQueries {
      * Ensures that the index exceeds the client's. A delete may leave the index unchanged, but the
      * revision is always greater.
      */
-    private Answer withGreaterIndex(Answer news) {
-      return news.index() > clientIndex ? news : news.withIndex(news.revision());
+    private IndexedResult withGreaterIndex(IndexedResult changed) {
+      return changed.index() > clientIndex ? changed : changed.withIndex(changed.revision());
     }
 
-    private void deliver(Answer news) {
-      if (leave()) {
-        answer.complete(withGreaterIndex(news));
+    private void deliver(IndexedResult changed) {
+      if (unregister()) {
+        response.complete(withGreaterIndex(changed));
       }
     }
 
     /** Unregisters this waiter. Returns false if the wait had already ended. */
-    private boolean leave() {
+    private boolean unregister() {
       if (!topic.remove(this)) {
         return false;
       }
-      relyingOnLeader.remove(this);
+      leaderDependentWaiters.remove(this);
       cancelTimeout.run();
       return true;
     }
@@ -326,15 +326,15 @@ public final class BlockingQueries {
      * The most recent result. Every waiting client already has this content, unless it was ahead of
      * this member.
      */
-    private Answer latest;
+    private IndexedResult latest;
 
     /** The revision of the latest reported change, which a stale read may not include yet. */
     private long reportedRevision;
 
     /** Whether a change was reported after the current read began. */
-    private boolean reportedMeanwhile;
+    private boolean changedDuringRead;
 
-    Topic(TopicKey key, Source source, Answer first) {
+    Topic(TopicKey key, Source source, IndexedResult first) {
       this.key = key;
       this.source = source;
       this.latest = first;
@@ -345,11 +345,11 @@ public final class BlockingQueries {
      * Adds a waiter. If its initial result is newer than the topic's, it may release the other
      * waiters; if the topic's is newer, it may release this one.
      */
-    void add(Waiter waiter, Answer first) {
+    void add(Waiter waiter, IndexedResult first) {
       waiters.add(waiter);
       if (first.revision() > latest.revision()) {
         publish(first);
-      } else if (waiter.isNews(latest, !latest.hasContentOf(first))) {
+      } else if (waiter.isChangeForClient(latest, !latest.hasSameContent(first))) {
         waiter.deliver(latest);
       }
     }
@@ -367,7 +367,7 @@ public final class BlockingQueries {
     @Override
     public void onChange(long revision) {
       reportedRevision = Math.max(reportedRevision, revision);
-      reportedMeanwhile = true;
+      changedDuringRead = true;
       if (state == State.IDLE) {
         read();
       }
@@ -380,7 +380,7 @@ public final class BlockingQueries {
 
     private void read() {
       state = State.READING;
-      reportedMeanwhile = false;
+      changedDuringRead = false;
       long startNs = member.nowNs();
       readSource()
           .onSuccess(result -> onRead(result, member.nowNs() - startNs))
@@ -388,18 +388,18 @@ public final class BlockingQueries {
               cause -> releaseAll()); // if the error persists, the client's next request gets it
     }
 
-    Future<Answer> readSource() {
+    Future<IndexedResult> readSource() {
       return Future.succeededFuture(source).compose(Source::read);
     }
 
-    private void onRead(Answer result, long tookNs) {
+    private void onRead(IndexedResult result, long tookNs) {
       if (result.revision() >= latest.revision()) {
         publish(result);
       }
       if (state == State.CLOSED) {
         return;
       }
-      if (reportedMeanwhile || result.revision() < reportedRevision) {
+      if (changedDuringRead || result.revision() < reportedRevision) {
         state = State.PAUSING;
         member.timer(PAUSE_FACTOR * tookNs, this::endPause);
       } else {
@@ -413,11 +413,13 @@ public final class BlockingQueries {
       }
     }
 
-    private void publish(Answer result) {
-      boolean contentChanged = !result.hasContentOf(latest);
+    private void publish(IndexedResult result) {
+      boolean contentChanged = !result.hasSameContent(latest);
       latest = contentChanged ? result : result.sharingReplyOf(latest);
       List<Waiter> due =
-          waiters.stream().filter(waiter -> waiter.isNews(result, contentChanged)).toList();
+          waiters.stream()
+              .filter(waiter -> waiter.isChangeForClient(result, contentChanged))
+              .toList();
       due.forEach(waiter -> waiter.deliver(result));
     }
 

@@ -4,12 +4,12 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
-import io.mooring.catalogue.control.Ownership;
+import io.mooring.catalogue.control.InstanceOwnership;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
 import io.mooring.registry.web.HttpTraffic;
-import io.mooring.registry.web.Login;
+import io.mooring.registry.web.PresentedCredentials;
 import io.mooring.registry.web.RouteTable;
 import io.mooring.registry.web.WebApi;
 import io.vertx.core.Future;
@@ -38,7 +38,7 @@ public final class ConsulApi implements WebApi {
 
   /** Handles requests for one route. May throw an {@code EtcdException}. */
   public interface Handler {
-    Future<HttpReply> serve(Call call);
+    Future<HttpReply> serve(ConsulRequest call);
   }
 
   /** Prefixes of the paths whose behavior depends on the caller's node. */
@@ -52,7 +52,7 @@ public final class ConsulApi implements WebApi {
           "session/create");
 
   private final RegistryAccess registry;
-  private final Function<Call, Future<String>> callerNode;
+  private final Function<ConsulRequest, Future<String>> callerNode;
   private final ConsulSettings settings;
   private final RouteTable routes = new RouteTable();
   private final Map<String, Set<String>> methodsByPattern = new HashMap<>();
@@ -63,7 +63,9 @@ public final class ConsulApi implements WebApi {
    * @param callerNode derives a caller's node name from its host name
    */
   public ConsulApi(
-      RegistryAccess registry, ConsulSettings settings, Function<Call, Future<String>> callerNode) {
+      RegistryAccess registry,
+      ConsulSettings settings,
+      Function<ConsulRequest, Future<String>> callerNode) {
     this.callerNode = callerNode;
     this.registry = registry;
     this.settings = settings;
@@ -80,7 +82,7 @@ public final class ConsulApi implements WebApi {
    * Adds a route.
    *
    * @param path relative to {@code /v1/}. If it ends with a slash, it matches any suffix, which
-   *     becomes {@link Call#rest}
+   *     becomes {@link ConsulRequest#pathSuffix}
    */
   public RouteTable.Route add(String method, String path, Handler handler) {
     boolean takesRest = path.endsWith("/");
@@ -89,16 +91,17 @@ public final class ConsulApi implements WebApi {
     boolean needsHostName =
         settings.nodes() == ConsulSettings.Nodes.HOST
             && NODE_PATHS.stream().anyMatch(path::startsWith);
-    methodsByPattern.computeIfAbsent(pattern, this::claim).add(method);
+    methodsByPattern.computeIfAbsent(pattern, this::addMethodNotAllowedRoute).add(method);
     return routes.add(
         method,
         pattern,
         exchange -> {
-          String node = shared ? ConsulSettings.SHARED_NODE : exchange.caller();
-          Call call = new Call(exchange, settings, takesRest ? exchange.path("rest") : "", node);
+          String node = shared ? ConsulSettings.SHARED_NODE : exchange.callerAddress();
+          ConsulRequest call =
+              new ConsulRequest(exchange, settings, takesRest ? exchange.path("rest") : "", node);
           call.checkCommonParameters();
           return needsHostName
-              ? callerNode.apply(call).map(call::onNode).compose(handler::serve)
+              ? callerNode.apply(call).map(call::withNode).compose(handler::serve)
               : handler.serve(call);
         });
   }
@@ -108,7 +111,7 @@ public final class ConsulApi implements WebApi {
    * methods. As in Consul, the longest path is matched before the method, so {@code GET
    * agent/service/register} does not read a service with the ID {@code register}.
    */
-  private Set<String> claim(String pattern) {
+  private Set<String> addMethodNotAllowedRoute(String pattern) {
     Set<String> methods = new TreeSet<>();
     routes.add(
         RouteTable.ANY_METHOD,
@@ -130,8 +133,8 @@ public final class ConsulApi implements WebApi {
    * cannot renew tokens.
    */
   @Override
-  public Login login(HttpServerRequest request) {
-    Login login = ofToken(request.getHeader("X-Consul-Token"));
+  public PresentedCredentials login(HttpServerRequest request) {
+    PresentedCredentials login = ofToken(request.getHeader("X-Consul-Token"));
     if (login.isNone()) {
       login = ofAuthorization(request.getHeader(HttpHeaders.AUTHORIZATION));
     }
@@ -145,15 +148,17 @@ public final class ConsulApi implements WebApi {
     return login;
   }
 
-  private static Login ofAuthorization(@Nullable String header) {
+  private static PresentedCredentials ofAuthorization(@Nullable String header) {
     if (header != null && header.startsWith(BEARER)) {
       return ofToken(header.substring(BEARER.length()).strip());
     }
-    return Login.basic(header);
+    return PresentedCredentials.basic(header);
   }
 
-  private static Login ofToken(@Nullable String token) {
-    return token == null || token.isEmpty() ? Login.NONE : Login.password(token);
+  private static PresentedCredentials ofToken(@Nullable String token) {
+    return token == null || token.isEmpty()
+        ? PresentedCredentials.NONE
+        : PresentedCredentials.password(token);
   }
 
   @Override
@@ -194,7 +199,7 @@ public final class ConsulApi implements WebApi {
    * after 429 and 500.
    */
   @Override
-  public HttpReply refusal(WireError error) {
+  public HttpReply errorReply(WireError error) {
     if (error == EtcdError.AUTH_FAILED) {
       return HttpReply.text(403, "ACL not found");
     }
@@ -204,7 +209,7 @@ public final class ConsulApi implements WebApi {
     if (error == EtcdError.TOO_MANY_REQUESTS) {
       return HttpReply.text(429, error.text());
     }
-    if (error.equals(Ownership.KEPT_BY_PROGRAM)) {
+    if (error.equals(InstanceOwnership.OWNED_BY_APPLICATION)) {
       return HttpReply.text(409, error.text());
     }
     if (error instanceof TransportError) {

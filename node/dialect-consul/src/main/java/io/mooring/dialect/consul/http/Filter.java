@@ -51,7 +51,7 @@ public final class Filter {
    * The service mesh fields, with the values that they have for every service in Mooring. Responses
    * omit them, but filters that exclude proxies refer to them.
    */
-  private static final JsonObject NO_MESH =
+  private static final JsonObject MESH_DEFAULTS =
       new JsonObject(
           """
           {"Connect": {"Native": false},
@@ -98,7 +98,7 @@ public final class Filter {
     Matcher token = TOKEN.matcher(text);
     for (int at = 0; at < text.length(); at = token.end()) {
       if (!token.region(at, text.length()).lookingAt()) {
-        throw refuse("unexpected character at position " + (at + 1));
+        throw syntaxError("unexpected character at position " + (at + 1));
       }
       tokens.add(token.group(1));
       starts.add(token.start(1));
@@ -118,28 +118,28 @@ public final class Filter {
       return any -> true;
     }
     if (text.length() > ConsulLimits.FILTER_CHARS) {
-      throw refuse("the expression exceeds " + ConsulLimits.FILTER_CHARS + " characters");
+      throw syntaxError("the expression exceeds " + ConsulLimits.FILTER_CHARS + " characters");
     }
     reserve.accept((long) CHAR_BYTES * text.length());
     Filter parser = new Filter(text, sample, reserve);
     Predicate<JsonObject> test = parser.expression(0);
     if (parser.next < parser.tokens.size()) {
-      throw parser.refuseAt(parser.next, "unexpected token");
+      throw parser.syntaxErrorAt(parser.next, "unexpected token");
     }
     return test;
   }
 
-  private static EtcdException refuse(String reason) {
+  private static EtcdException syntaxError(String reason) {
     return Exchange.invalid("Failed to create boolean expression evaluator: " + reason);
   }
 
-  private EtcdException refuseAt(int token, String reason) {
-    return refuse(reason + " at position " + (starts.get(token) + 1));
+  private EtcdException syntaxErrorAt(int token, String reason) {
+    return syntaxError(reason + " at position " + (starts.get(token) + 1));
   }
 
   private String take() {
     if (next == tokens.size()) {
-      throw refuse("unexpected end of expression");
+      throw syntaxError("unexpected end of expression");
     }
     return tokens.get(next++);
   }
@@ -154,7 +154,7 @@ public final class Filter {
 
   private void expect(String token) {
     if (!accept(token)) {
-      throw refuse("expected " + token);
+      throw syntaxError("expected " + token);
     }
   }
 
@@ -172,7 +172,7 @@ public final class Filter {
 
   private Predicate<JsonObject> factor(int depth) {
     if (depth > MAX_DEPTH) {
-      throw refuse("the expression is nested too deeply");
+      throw syntaxError("the expression is nested too deeply");
     }
     if (accept("not")) {
       return factor(depth + 1).negate();
@@ -190,7 +190,7 @@ public final class Filter {
     if (accept("is")) {
       boolean negated = accept("not");
       expect("empty");
-      return selecting(left, negatedIf(negated, Filter::isEmpty));
+      return applyToSelector(left, negatedIf(negated, Filter::isEmpty));
     }
     boolean negated = accept("not");
     int operatorToken = next;
@@ -198,12 +198,13 @@ public final class Filter {
     List<String> right = path();
     if (operator.equals("in")) {
       String element = String.join(".", left);
-      return selecting(right, negatedIf(negated, found -> contains(found, element)));
+      return applyToSelector(right, negatedIf(negated, found -> contains(found, element)));
     }
     if (negated && (operator.equals("==") || operator.equals("!="))) {
-      throw refuseAt(operatorToken, "unknown operator");
+      throw syntaxErrorAt(operatorToken, "unknown operator");
     }
-    return selecting(left, negatedIf(negated, comparison(operatorToken, String.join(".", right))));
+    return applyToSelector(
+        left, negatedIf(negated, comparison(operatorToken, String.join(".", right))));
   }
 
   private static Predicate<Object> negatedIf(boolean negated, Predicate<Object> test) {
@@ -219,7 +220,7 @@ public final class Filter {
         com.google.re2j.Pattern pattern = compile(value);
         yield found -> found instanceof String text && pattern.matcher(text).find();
       }
-      default -> throw refuseAt(operatorToken, "unknown operator");
+      default -> throw syntaxErrorAt(operatorToken, "unknown operator");
     };
   }
 
@@ -239,10 +240,10 @@ public final class Filter {
     if (repeats > MAX_REPEATS
         || instructions > ConsulLimits.FILTER_INSTRUCTIONS
         || expression.chars().filter(c -> c == '(').count() > MAX_DEPTH) {
-      throw refuse("the regular expression is too large");
+      throw syntaxError("the regular expression is too large");
     }
     if (IGNORES_CASE.matcher(expression).find() && UNFOLDABLE.matcher(expression).find()) {
-      throw refuse(
+      throw syntaxError(
           "(?i) cannot be combined with U+1C80 to U+1C88, or a range that may include them");
     }
     reserve.accept(size * INSTRUCTION_BYTES);
@@ -250,11 +251,11 @@ public final class Filter {
       com.google.re2j.Pattern pattern = com.google.re2j.Pattern.compile(expression);
       long operators = repeats * expression.chars().filter(c -> OPERATORS.indexOf(c) >= 0).count();
       if (Math.min(operators, pattern.programSize()) > ConsulLimits.FILTER_OPERATORS) {
-        throw refuse("the regular expression is too large");
+        throw syntaxError("the regular expression is too large");
       }
       return pattern;
     } catch (PatternSyntaxException e) {
-      throw refuseAt(next - 1, "invalid regular expression");
+      throw syntaxErrorAt(next - 1, "invalid regular expression");
     }
   }
 
@@ -285,11 +286,11 @@ public final class Filter {
       try {
         return String.valueOf(Json.decodeValue(token));
       } catch (DecodeException e) {
-        throw refuseAt(next - 1, "invalid escape sequence in the string");
+        throw syntaxErrorAt(next - 1, "invalid escape sequence in the string");
       }
     }
     if (!token.matches("[\\w/-]+")) {
-      throw refuseAt(next - 1, "unexpected token");
+      throw syntaxErrorAt(next - 1, "unexpected token");
     }
     return token;
   }
@@ -298,14 +299,14 @@ public final class Filter {
    * Returns a predicate that applies {@code test} to the value that the selector finds in an
    * element.
    */
-  private Predicate<JsonObject> selecting(List<String> selector, Predicate<Object> test) {
-    List<String> inMesh = inMesh(selector);
-    if (!inMesh.isEmpty() && isIn(NO_MESH, inMesh)) {
-      boolean matches = anyMatch(NO_MESH, inMesh, test);
+  private Predicate<JsonObject> applyToSelector(List<String> selector, Predicate<Object> test) {
+    List<String> inMesh = relativeToService(selector);
+    if (!inMesh.isEmpty() && isValidSelector(MESH_DEFAULTS, inMesh)) {
+      boolean matches = anyMatch(MESH_DEFAULTS, inMesh, test);
       return json -> matches;
     }
-    if (!isIn(sample, selector)) {
-      throw refuse("Selector \"" + String.join(".", selector) + "\" is not valid");
+    if (!isValidSelector(sample, selector)) {
+      throw syntaxError("Selector \"" + String.join(".", selector) + "\" is not valid");
     }
     return json -> anyMatch(json, selector, test);
   }
@@ -314,7 +315,7 @@ public final class Filter {
    * Returns the selector relative to the service, without any {@code Service} prefix, or an empty
    * list if it does not refer to a service.
    */
-  private List<String> inMesh(List<String> selector) {
+  private List<String> relativeToService(List<String> selector) {
     List<String> path = new ArrayList<>(selector);
     if (sample.getValue("Service") instanceof JsonObject) {
       return path.remove(0).equals("Service") ? path : List.of();
@@ -330,7 +331,7 @@ public final class Filter {
    * Returns whether the selector is valid for the sample. A map accepts any key, and its first
    * value defines the structure of all of them.
    */
-  private static boolean isIn(JsonObject sample, List<String> selector) {
+  private static boolean isValidSelector(JsonObject sample, List<String> selector) {
     Object shape = sample;
     String parent = "";
     for (String field : selector) {

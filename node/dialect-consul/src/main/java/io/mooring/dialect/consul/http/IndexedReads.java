@@ -33,7 +33,7 @@ public final class IndexedReads {
    * Each wait is extended by a random amount of up to its length divided by this, so that clients
    * do not all return at the same time.
    */
-  private static final int JITTER_PART = 16;
+  private static final int JITTER_DIVISOR = 16;
 
   /** Reports the changes that affect one query; see {@link Source#subscribe}. */
   @FunctionalInterface
@@ -49,28 +49,28 @@ public final class IndexedReads {
   public IndexedReads(RegistryAccess registry, DialectLoop loop) {
     this.registry = registry;
     this.loop = loop;
-    this.blocking = new BlockingQueries(new ThisMember());
+    this.blocking = new BlockingQueries(new MemberAdapter());
     this.jitter = new SplittableRandom(loop.nowNs());
     loop.onStop(blocking::close);
   }
 
   /** Returns the source for a catalog query. */
-  public Source ofCatalogue(Feed feed, Supplier<Future<Answer>> read) {
-    return new FedSource(feed, read, /* exactIndex= */ false, /* readsStore= */ false);
+  public Source ofCatalogue(Feed feed, Supplier<Future<IndexedResult>> read) {
+    return new FeedSource(feed, read, /* exactIndex= */ false, /* readsStore= */ false);
   }
 
   /** Like {@link #ofCatalogue}, for a query that returns whenever its index increases. */
-  public Source ofCatalogueIndex(Feed feed, Supplier<Future<Answer>> read) {
-    return new FedSource(feed, read, /* exactIndex= */ true, /* readsStore= */ false);
+  public Source ofCatalogueIndex(Feed feed, Supplier<Future<IndexedResult>> read) {
+    return new FeedSource(feed, read, /* exactIndex= */ true, /* readsStore= */ false);
   }
 
   /** Returns the source for a query that reads the store. */
-  public Source ofStore(Feed feed, Supplier<Future<Answer>> read) {
-    return new FedSource(feed, read, /* exactIndex= */ true, /* readsStore= */ true);
+  public Source ofStore(Feed feed, Supplier<Future<IndexedResult>> read) {
+    return new FeedSource(feed, read, /* exactIndex= */ true, /* readsStore= */ true);
   }
 
   /** Returns the source for a query whose result can change only when the watched keys do. */
-  public Source ofKeys(Keys watched, Supplier<Future<Answer>> read) {
+  public Source ofKeys(Keys watched, Supplier<Future<IndexedResult>> read) {
     return ofStore((revision, subscriber) -> watch(watched, revision, subscriber), read);
   }
 
@@ -79,8 +79,8 @@ public final class IndexedReads {
    * lock} retries a failed read several times before it stops its child process, so each attempt
    * must fail immediately.
    */
-  public void requireLeader(Call call) {
-    if (call.mode() != ReadMode.STALE && registry.hasLostLeader()) {
+  public void requireLeader(ConsulRequest call) {
+    if (call.mode() != ReadMode.STALE && registry.isLeaderlessOrLagging()) {
       throw EtcdError.NO_LEADER.exception();
     }
   }
@@ -89,7 +89,7 @@ public final class IndexedReads {
    * Responds with the initial result, or waits for a change if the client's index shows that it
    * already has that result.
    */
-  public Future<HttpReply> reply(Call call, Answer first, Source source) {
+  public Future<HttpReply> reply(ConsulRequest call, IndexedResult first, Source source) {
     return reply(call, "", first, source);
   }
 
@@ -97,7 +97,8 @@ public final class IndexedReads {
    * Like the other overload, but adds {@code variant} to the key that identifies equal queries,
    * alongside the credentials and parameters.
    */
-  public Future<HttpReply> reply(Call call, String variant, Answer first, Source source) {
+  public Future<HttpReply> reply(
+      ConsulRequest call, String variant, IndexedResult first, Source source) {
     long index = call.clientIndex();
     long waitNs = waitNs(call);
     if (!blocking.mustWait(index, first)) {
@@ -111,34 +112,34 @@ public final class IndexedReads {
     BlockingQueries.Waiter waiter =
         blocking.add(new BlockingQueries.Request(topic, call.mode(), index, waitNs), first, source);
     try {
-      call.exchange().hold(call.namespace(), waiter.sharedReply(), waiter::cancel);
+      call.exchange().park(call.namespace(), waiter.sharedReply(), waiter::cancel);
     } catch (EtcdException noMemory) {
       waiter.cancel();
       throw noMemory;
     }
 
-    return waiter.answer().map(this::toReply);
+    return waiter.respond().map(this::toReply);
   }
 
-  private long waitNs(Call call) {
+  private long waitNs(ConsulRequest call) {
     String wait = call.text("wait");
     Long wantedNs = Fields.parseDurationNs(wait.isEmpty() ? "0s" : wait);
     if (wantedNs == null) {
       throw Exchange.invalid("Invalid wait time");
     }
     long waitNs = wantedNs <= 0 ? DEFAULT_WAIT_NS : Math.min(wantedNs, MAX_WAIT_NS);
-    return waitNs + jitter.nextLong(waitNs / JITTER_PART + 1);
+    return waitNs + jitter.nextLong(waitNs / JITTER_DIVISOR + 1);
   }
 
   /**
    * Adds Consul's index headers. Clients fail without them, even on a 404, and busy-loop if the
    * index is 0.
    */
-  private HttpReply toReply(Answer answer) {
+  private HttpReply toReply(IndexedResult response) {
     long leaderlessMs = TimeUnit.NANOSECONDS.toMillis(registry.leaderlessNs());
-    return answer
+    return response
         .toReply()
-        .with("X-Consul-Index", Long.toString(Math.max(1, answer.index())))
+        .with("X-Consul-Index", Long.toString(Math.max(1, response.index())))
         .with("X-Consul-KnownLeader", Boolean.toString(registry.leaderId() != 0))
         .with("X-Consul-LastContact", Long.toString(leaderlessMs));
   }
@@ -154,7 +155,7 @@ public final class IndexedReads {
           }
 
           @Override
-          public void onEnd() {
+          public void onCanceled() {
             loop.execute(subscriber::onEnd);
           }
         };
@@ -162,11 +163,11 @@ public final class IndexedReads {
     Future<KeyWatch> opened =
         store
             .watch(store.root(), watched, afterRevision + 1, listener)
-            .onFailure(cause -> listener.onEnd());
+            .onFailure(cause -> listener.onCanceled());
     return () -> opened.onSuccess(KeyWatch::close);
   }
 
-  private final class ThisMember implements BlockingQueries.Member {
+  private final class MemberAdapter implements BlockingQueries.Member {
 
     @Override
     public long nowNs() {
@@ -184,18 +185,19 @@ public final class IndexedReads {
     }
 
     @Override
-    public boolean hasLostLeader() {
-      return registry.hasLostLeader();
+    public boolean isLeaderlessOrLagging() {
+      return registry.isLeaderlessOrLagging();
     }
   }
 
-  private final class FedSource implements Source {
+  private final class FeedSource implements Source {
     private final Feed feed;
-    private final Supplier<Future<Answer>> read;
+    private final Supplier<Future<IndexedResult>> read;
     private final boolean exactIndex;
     private final boolean readsStore;
 
-    FedSource(Feed feed, Supplier<Future<Answer>> read, boolean exactIndex, boolean readsStore) {
+    FeedSource(
+        Feed feed, Supplier<Future<IndexedResult>> read, boolean exactIndex, boolean readsStore) {
       this.feed = feed;
       this.read = read;
       this.exactIndex = exactIndex;
@@ -203,7 +205,7 @@ public final class IndexedReads {
     }
 
     @Override
-    public Future<Answer> read() {
+    public Future<IndexedResult> read() {
       loop.countReread();
       return read.get();
     }

@@ -15,7 +15,9 @@ public final class JsonFields {
 
   private static final Fields.Syntax BODY =
       new Fields.Syntax(
-          Fields.Names.ANY_CASE_OR_UNDERSCORES, Fields.Types.STRICT, JsonFields::refusal);
+          Fields.NameMatching.ANY_CASE_OR_UNDERSCORES,
+          Fields.TypeHandling.STRICT,
+          JsonFields::rejection);
 
   private static final Pattern UUID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
@@ -30,7 +32,7 @@ public final class JsonFields {
     return new Fields(json, BODY);
   }
 
-  private static RuntimeException refusal(Fields.Fault fault) {
+  private static RuntimeException rejection(Fields.FieldError fault) {
     return Exchange.invalid(
         switch (fault.kind()) {
           case TYPE -> "Request decode failed: " + fault.text();
@@ -40,7 +42,7 @@ public final class JsonFields {
   }
 
   /** Returns an integer between 0 and {@code max}, or 0 if the field is absent. */
-  public static int count(Fields fields, String name, int max) {
+  public static int nonNegativeInt(Fields fields, String name, int max) {
     return (int) fields.number(name, 0, max, 0);
   }
 
@@ -48,7 +50,7 @@ public final class JsonFields {
    * Returns an object field as a string map, preserving the spelling of its keys. Array values are
    * joined with commas, as in an HTTP header.
    */
-  public static Map<String, String> textMap(Fields fields, String name) {
+  public static Map<String, String> stringMap(Fields fields, String name) {
     Map<String, String> map = new TreeMap<>();
     for (Map.Entry<String, Object> entry : fields.object(name).json()) {
       if (entry.getValue() instanceof JsonArray several) {

@@ -3,7 +3,7 @@ package io.mooring.dialect.consul.kv;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.ReadResult;
-import io.mooring.catalogue.store.Transaction;
+import io.mooring.catalogue.store.TxnBuilder;
 import java.util.List;
 
 /**
@@ -18,17 +18,17 @@ import java.util.List;
  */
 final class IndexMarks {
 
-  private final Read newestBelow;
+  private final Read newestUnderPrefix;
   private final Read ofDirectory;
-  private final Read lastWrite = Read.key(OwnKeys.LAST_WRITE);
+  private final Read lastWrite = Read.key(ConsulKeys.LAST_WRITE);
 
   IndexMarks(String prefix) {
-    this.newestBelow = Read.prefix(OwnKeys.deleteMark(prefix)).newest();
-    this.ofDirectory = Read.key(OwnKeys.deleteMark(OwnKeys.directoryOf(prefix)));
+    this.newestUnderPrefix = Read.prefix(ConsulKeys.deleteMark(prefix)).newest();
+    this.ofDirectory = Read.key(ConsulKeys.deleteMark(ConsulKeys.directoryOf(prefix)));
   }
 
   List<Read> reads() {
-    return List.of(newestBelow, ofDirectory, lastWrite);
+    return List.of(newestUnderPrefix, ofDirectory, lastWrite);
   }
 
   /**
@@ -36,7 +36,8 @@ final class IndexMarks {
    * none.
    */
   long lastDelete(ReadResult found) {
-    return Math.max(found.one(newestBelow).modRevision(), found.one(ofDirectory).modRevision());
+    return Math.max(
+        found.one(newestUnderPrefix).modRevision(), found.one(ofDirectory).modRevision());
   }
 
   long lastWrite(ReadResult found) {
@@ -46,11 +47,11 @@ final class IndexMarks {
   /**
    * Returns the step that marks a key's deletion, to be nested in the transaction that deletes it.
    */
-  static Transaction forDeleteOf(String key) {
+  static TxnBuilder forDeleteOf(String key) {
     // Conditions are evaluated before the delete, so test the ranges on either side of the key to
     // see whether the directory will be empty.
-    String directory = OwnKeys.directoryOf(key);
-    Transaction ifLast = new Transaction().ifAbsent(keysAfter(key, directory));
+    String directory = ConsulKeys.directoryOf(key);
+    TxnBuilder ifLast = new TxnBuilder().ifAbsent(keysAfter(key, directory));
     if (!key.equals(directory)) {
       ifLast.ifAbsent(Keys.between(directory, key));
     }
@@ -63,20 +64,20 @@ final class IndexMarks {
   }
 
   /** Returns the step that marks a delete that has already been applied in the directory. */
-  static Transaction forPastDeleteIn(String directory) {
-    return mark(new Transaction().ifAbsent(Keys.prefix(directory)), directory);
+  static TxnBuilder forPastDeleteIn(String directory) {
+    return mark(new TxnBuilder().ifAbsent(Keys.prefix(directory)), directory);
   }
 
   /** Marks the directory or, if it is empty, deletes its marks and marks its parent instead. */
-  private static Transaction mark(Transaction ifEmpty, String directory) {
+  private static TxnBuilder mark(TxnBuilder ifEmpty, String directory) {
     return markEmptied(ifEmpty, directory)
-        .otherwise(new Transaction().touch(OwnKeys.deleteMark(directory)));
+        .otherwise(new TxnBuilder().touch(ConsulKeys.deleteMark(directory)));
   }
 
   /** Adds the mark updates for deleting all keys under a prefix. */
-  static Transaction markEmptied(Transaction transaction, String prefix) {
+  static TxnBuilder markEmptied(TxnBuilder transaction, String prefix) {
     return transaction
-        .delete(Keys.prefix(OwnKeys.deleteMark(prefix)))
-        .touch(OwnKeys.deleteMark(OwnKeys.parentOf(prefix)));
+        .delete(Keys.prefix(ConsulKeys.deleteMark(prefix)))
+        .touch(ConsulKeys.deleteMark(ConsulKeys.parentOf(prefix)));
   }
 }

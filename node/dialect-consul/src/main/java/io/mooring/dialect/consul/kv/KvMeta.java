@@ -2,7 +2,7 @@ package io.mooring.dialect.consul.kv;
 
 import com.google.protobuf.ByteString;
 import io.mooring.catalogue.store.StoredKey;
-import io.mooring.catalogue.store.Transaction;
+import io.mooring.catalogue.store.TxnBuilder;
 import io.mooring.registry.json.Fields;
 import io.vertx.core.json.JsonObject;
 import org.jspecify.annotations.Nullable;
@@ -62,18 +62,18 @@ public record KvMeta(long flags, long lockIndex, String session) {
    * release is allowed even when the store is full, unless it grows the value beyond {@link
    * #RELEASE_VALUE_BYTES}, which counts as new data.
    */
-  Transaction putValue(Transaction transaction, StoredKey stored, ByteString value, KvMeta next) {
+  TxnBuilder putValue(TxnBuilder transaction, StoredKey stored, ByteString value, KvMeta next) {
     transaction.put(stored.key(), value);
     boolean fits = value.size() <= Math.max(RELEASE_VALUE_BYTES, stored.value().size());
     return isLocked() && !next.isLocked() && fits ? transaction.onReserve() : transaction;
   }
 
   /** Adds the write of this metadata to a transaction that writes the key's value. */
-  Transaction writeTo(Transaction transaction, String key) {
+  TxnBuilder writeTo(TxnBuilder transaction, String key) {
     if (equals(NONE)) {
-      return transaction.delete(OwnKeys.meta(key));
+      return transaction.delete(ConsulKeys.meta(key));
     }
     JsonObject json = JsonObject.of("flags", flags, "lockIndex", lockIndex, "session", session);
-    return transaction.put(OwnKeys.meta(key), json.encode());
+    return transaction.put(ConsulKeys.meta(key), json.encode());
   }
 }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KvReader {
 
-  private static final ByteString META = ByteString.copyFromUtf8(OwnKeys.META);
+  private static final ByteString META = ByteString.copyFromUtf8(ConsulKeys.META);
   private static final ByteString ZERO_BYTE = ByteString.copyFrom(new byte[1]);
   private static final Comparator<ByteString> KEY_ORDER =
       ByteString.unsignedLexicographicalComparator();
@@ -70,7 +70,8 @@ final class KvReader {
   Future<Listing<Pair>> list(Requester root, Query query) {
     PageSize size = query.scope().isPrefix() ? PageSize.FIRST : new PageSize(1);
     return size.read(
-            store.transactions(), (bounded, fitting) -> first(bounded, root, query, fitting))
+            store.transactions(),
+            (bounded, fitting) -> readFirstPage(bounded, root, query, fitting))
         .recover(
             cause ->
                 query.clientIndex() != 0 && isUnknownRevision(cause)
@@ -83,7 +84,7 @@ final class KvReader {
         || EtcdException.is(cause, EtcdError.FUTURE_REVISION);
   }
 
-  private Future<Listing<Pair>> first(
+  private Future<Listing<Pair>> readFirstPage(
       Transactions transactions, Requester root, Query query, PageSize size) {
     PageReads page = new PageReads(query.scope().keys(), query.content(), size, 0);
     IndexReads index = new IndexReads(query, registry.compactRevision());
@@ -108,7 +109,7 @@ final class KvReader {
     private final @Nullable Read newest;
 
     /** Counts the keys as of the client's index. Null if the client sent no index. */
-    private final @Nullable Read clientsCount;
+    private final @Nullable Read countAtClientIndex;
 
     private final long clientIndex;
 
@@ -117,7 +118,7 @@ final class KvReader {
       this.marks = new IndexMarks(query.scope().key());
       this.newest = query.scope().isPrefix() ? keys.keysOnly().newest() : null;
       this.clientIndex = query.clientIndex();
-      this.clientsCount =
+      this.countAtClientIndex =
           clientIndex == 0
               ? null
               : keys.countOnly().atRevision(Math.max(clientIndex, compactRevision));
@@ -128,8 +129,8 @@ final class KvReader {
       if (newest != null) {
         reads.add(newest);
       }
-      if (clientsCount != null) {
-        reads.add(clientsCount);
+      if (countAtClientIndex != null) {
+        reads.add(countAtClientIndex);
       }
       return reads;
     }
@@ -142,9 +143,9 @@ final class KvReader {
     long indexIn(ReadResult found, Read values) {
       long marked = markedIndex(found, values);
       boolean lacksDelete =
-          clientsCount != null
+          countAtClientIndex != null
               && marked <= clientIndex
-              && found.count(values) < found.count(clientsCount);
+              && found.count(values) < found.count(countAtClientIndex);
       return lacksDelete ? found.revision() : marked;
     }
 
@@ -184,7 +185,7 @@ final class KvReader {
               .atRevision(revision);
     }
 
-    Page<Pair> toPage(ReadResult found, long revision) {
+    KvPage<Pair> toPage(ReadResult found, long revision) {
       Map<ByteString, StoredKey> metasByKey = new HashMap<>();
       found.all(metas).forEach(meta -> metasByKey.put(keyOfMeta(meta), meta));
       ByteString last = lastCompleteKey(found);
@@ -195,10 +196,10 @@ final class KvReader {
         }
       }
       if (last == null) {
-        return new Page<>(pairs, null);
+        return new KvPage<>(pairs, null);
       }
       Keys rest = new Keys(last.concat(ZERO_BYTE), keys.end());
-      return new Page<>(pairs, () -> readNext(rest, revision));
+      return new KvPage<>(pairs, () -> readNext(rest, revision));
     }
 
     /**
@@ -216,7 +217,7 @@ final class KvReader {
       return ends.stream().min(KEY_ORDER).orElse(null);
     }
 
-    private Future<Page<Pair>> readNext(Keys rest, long revision) {
+    private Future<KvPage<Pair>> readNext(Keys rest, long revision) {
       Requester root = store.root().withTimeout(ConsulApi.TIMEOUT_NS);
       return size.next()
           .read(

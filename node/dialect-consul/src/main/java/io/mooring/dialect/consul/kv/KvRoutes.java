@@ -8,12 +8,12 @@ import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.StoreAccess;
-import io.mooring.dialect.consul.http.Answer;
 import io.mooring.dialect.consul.http.BlockingQueries;
-import io.mooring.dialect.consul.http.Call;
 import io.mooring.dialect.consul.http.ConsulApi;
 import io.mooring.dialect.consul.http.ConsulLimits;
+import io.mooring.dialect.consul.http.ConsulRequest;
 import io.mooring.dialect.consul.http.IndexedReads;
+import io.mooring.dialect.consul.http.IndexedResult;
 import io.mooring.dialect.consul.http.JsonFields;
 import io.mooring.dialect.consul.kv.KvReader.Content;
 import io.mooring.dialect.consul.kv.KvReader.Pair;
@@ -53,14 +53,14 @@ public final class KvRoutes {
   }
 
   /** Returns the requested prefix without leading slashes, which Consul removes with a redirect. */
-  private static Scope prefixOf(Call call) {
+  private static Scope prefixOf(ConsulRequest call) {
     return new Scope(
-        OwnKeys.valuesOf(call.namespace()) + call.rest().replaceFirst("^/+", ""), true);
+        ConsulKeys.valuesOf(call.namespace()) + call.pathSuffix().replaceFirst("^/+", ""), true);
   }
 
-  private static Scope keyOf(Call call) {
+  private static Scope keyOf(ConsulRequest call) {
     String key = prefixOf(call).key();
-    if (key.equals(OwnKeys.valuesOf(call.namespace()))) {
+    if (key.equals(ConsulKeys.valuesOf(call.namespace()))) {
       throw Exchange.invalid("Missing key name");
     }
     return new Scope(key, false);
@@ -68,7 +68,7 @@ public final class KvRoutes {
 
   // Reads.
 
-  private Future<HttpReply> get(Call call) {
+  private Future<HttpReply> get(ConsulRequest call) {
     Scope scope = call.has("recurse") || call.has("keys") ? prefixOf(call) : keyOf(call);
     Content content = call.has("keys") ? Content.KEYS : Content.KEYS_AND_VALUES;
     Query query = new Query(scope, content, call.mode().ofStore(), call.clientIndex());
@@ -81,31 +81,31 @@ public final class KvRoutes {
    * Returns the source for a blocking query. Spring waits on its prefixes one at a time, so any KV
    * write must end a wait on a prefix that has no keys.
    */
-  private BlockingQueries.Source source(Call call, Query query, Answer first) {
+  private BlockingQueries.Source source(ConsulRequest call, Query query, IndexedResult first) {
     boolean unusedPrefix = query.scope().isPrefix() && first.reply().status() == 404;
-    Keys watched = unusedPrefix ? Keys.key(OwnKeys.LAST_WRITE) : query.scope().keys();
+    Keys watched = unusedPrefix ? Keys.key(ConsulKeys.LAST_WRITE) : query.scope().keys();
     // Omit the client's index: a topic reads for many clients, and detects deletes by comparing
     // results.
     return indexed.ofKeys(
-        watched, () -> read(call.renewedRequester(), call, query.withoutClientIndex()));
+        watched, () -> read(call.requesterWithNewDeadline(), call, query.withoutClientIndex()));
   }
 
   /**
    * Reads and encodes the result. A page is encoded in the same event loop task that parses it, so
    * parsed pages never accumulate in a queue.
    */
-  private Future<Answer> read(Requester requester, Call call, Query query) {
+  private Future<IndexedResult> read(Requester requester, ConsulRequest call, Query query) {
     return store
         .requireRead(requester, query.scope().keys())
         .compose(allowed -> reader.list(store.asRoot(requester), query))
         .map(found -> encode(call, query.scope(), found));
   }
 
-  private static Answer encode(Call call, Scope scope, Listing<Pair> found) {
-    String root = OwnKeys.valuesOf(call.namespace());
+  private static IndexedResult encode(ConsulRequest call, Scope scope, Listing<Pair> found) {
+    String root = ConsulKeys.valuesOf(call.namespace());
     boolean listsAllNames = call.has("keys") && scope.key().equals(root);
     if (found.keyCount() == 0 && !listsAllNames) {
-      return found.answer(HttpReply.empty(404));
+      return found.respond(HttpReply.empty(404));
     }
     if (call.has("keys")) {
       String separator = call.text("separator");
@@ -116,7 +116,7 @@ public final class KvRoutes {
     if (call.has("raw") && !scope.isPrefix()) {
       byte[] value = found.first().items().get(0).value().value().toByteArray();
       // Prevent browsers from rendering the value as a page from this origin.
-      return found.answer(
+      return found.respond(
           HttpReply.of(200, "text/plain", List.of(value))
               .with("X-Content-Type-Options", "nosniff")
               .with("Content-Security-Policy", "sandbox"));
@@ -134,8 +134,8 @@ public final class KvRoutes {
    * Maps keys to names and removes duplicates. Duplicates are adjacent, but may span a page
    * boundary.
    */
-  private static Page<String> distinctNames(
-      Page<Pair> page, Function<Pair, String> nameOf, @Nullable String previous) {
+  private static KvPage<String> distinctNames(
+      KvPage<Pair> page, Function<Pair, String> nameOf, @Nullable String previous) {
     List<String> names =
         page.items().stream()
             .map(nameOf)
@@ -164,8 +164,8 @@ public final class KvRoutes {
 
   // Writes.
 
-  private Future<HttpReply> put(Call call) {
-    call.refuseTogether("cas", "acquire", "release");
+  private Future<HttpReply> put(ConsulRequest call) {
+    call.requireAtMostOneOf("cas", "acquire", "release");
     Scope scope = keyOf(call);
     ByteString value = ByteString.copyFrom(call.exchange().body().getBytes());
     KvWriter.Put put = new KvWriter.Put(scope.key(), value, call.unsigned("flags"));
@@ -184,7 +184,7 @@ public final class KvRoutes {
     return write(call, scope, root -> writer.put(root, put));
   }
 
-  private static String sessionId(Call call, String parameter) {
+  private static String sessionId(ConsulRequest call, String parameter) {
     if (!JsonFields.isUuid(call.text(parameter))) {
       throw Exchange.error(
           Code.INTERNAL, "invalid session: ?" + parameter + " requires a session ID");
@@ -192,8 +192,8 @@ public final class KvRoutes {
     return call.text(parameter);
   }
 
-  private Future<HttpReply> delete(Call call) {
-    call.refuseTogether("cas", "recurse");
+  private Future<HttpReply> delete(ConsulRequest call) {
+    call.requireAtMostOneOf("cas", "recurse");
     if (call.has("recurse")) {
       Scope prefix = prefixOf(call);
       return write(call, prefix, root -> writer.deletePrefix(root, prefix.key()));
@@ -211,7 +211,7 @@ public final class KvRoutes {
    * condition returns 200 with the body {@code false}.
    */
   private Future<HttpReply> write(
-      Call call, Scope scope, Function<Requester, Future<Boolean>> asRoot) {
+      ConsulRequest call, Scope scope, Function<Requester, Future<Boolean>> asRoot) {
     indexed.requireLeader(call);
     return store
         .requireWrite(call.requester(), scope.keys())

@@ -6,7 +6,7 @@ import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.ReadResult;
 import io.mooring.catalogue.store.StoredKey;
-import io.mooring.catalogue.store.Transaction;
+import io.mooring.catalogue.store.TxnBuilder;
 import io.mooring.dialect.consul.kv.KvReader.Pair;
 import io.mooring.dialect.consul.kv.TxnOperation.Verb;
 import java.util.ArrayList;
@@ -94,7 +94,7 @@ final class KvTransaction {
         treeCounts.put(key, Read.prefix(key).countOnly());
       } else if (operation.verb() != Verb.GET_TREE) {
         Read value = returned.contains(key) ? Read.key(key) : Read.key(key).keysOnly();
-        keyReads.put(key, new KeyReads(value, Read.key(OwnKeys.meta(key))));
+        keyReads.put(key, new KeyReads(value, Read.key(ConsulKeys.meta(key))));
       }
       if (operation.verb() == Verb.LOCK) {
         lockReads.put(position, new LockReads(key, operation.session()));
@@ -131,7 +131,7 @@ final class KvTransaction {
     private TreeReads(List<String> prefixes, long revision) {
       for (String prefix : prefixes) {
         Read values = Read.prefix(prefix).atRevision(revision);
-        Read metas = Read.prefix(OwnKeys.meta(prefix)).atRevision(revision);
+        Read metas = Read.prefix(ConsulKeys.meta(prefix)).atRevision(revision);
         byPrefix.put(prefix, new KeyReads(values, metas));
       }
     }
@@ -150,13 +150,13 @@ final class KvTransaction {
       Map<String, StoredKey> metas = new HashMap<>();
       found.all(reads.meta()).forEach(meta -> metas.put(meta.key(), meta));
       return found.all(reads.value()).stream()
-          .map(value -> new Pair(value, KvMeta.of(value, metas.get(OwnKeys.meta(value.key())))))
+          .map(value -> new Pair(value, KvMeta.of(value, metas.get(ConsulKeys.meta(value.key())))))
           .toList();
     }
   }
 
   /** The working copy of a key: its stored state, and its state after the operations so far. */
-  private static final class Copy {
+  private static final class WorkingCopy {
     private final StoredKey stored;
     private final KvMeta storedMeta;
     private boolean exists;
@@ -166,7 +166,7 @@ final class KvTransaction {
     /** Whether the current value was put by this transaction. */
     private boolean written;
 
-    Copy(StoredKey stored, StoredKey storedMeta) {
+    WorkingCopy(StoredKey stored, StoredKey storedMeta) {
       this.stored = stored;
       this.storedMeta = KvMeta.of(stored, storedMeta);
       this.exists = stored.exists();
@@ -216,7 +216,7 @@ final class KvTransaction {
 
   private final class Attempt {
     private final ReadResult found;
-    private final Map<String, Copy> copies = new TreeMap<>(KEY_ORDER);
+    private final Map<String, WorkingCopy> copies = new TreeMap<>(KEY_ORDER);
     private final List<String> deletedTrees = new ArrayList<>();
     private final List<String> emptyTrees = new ArrayList<>();
     private final Set<String> markedDirectories = new HashSet<>();
@@ -227,11 +227,11 @@ final class KvTransaction {
       this.found = found;
       keyReads.forEach(
           (key, reads) ->
-              copies.put(key, new Copy(found.one(reads.value()), found.one(reads.meta()))));
+              copies.put(key, new WorkingCopy(found.one(reads.value()), found.one(reads.meta()))));
     }
 
     Decision<Outcome> decide() {
-      refuseLocksInDelay();
+      checkLockDelays();
       if (failures.isEmpty()) {
         for (int position = 0; position < operations.size(); position++) {
           run(position, operations.get(position));
@@ -249,7 +249,7 @@ final class KvTransaction {
      * Records a failure for each lock whose key is in its lock delay. Consul checks this first, and
      * runs no operations if it fails.
      */
-    private void refuseLocksInDelay() {
+    private void checkLockDelays() {
       lockReads.forEach(
           (position, lock) -> {
             if (!lock.isAvailable(found, KvMeta.NONE)) {
@@ -275,7 +275,7 @@ final class KvTransaction {
     private void deleteTree(String prefix) {
       boolean isEmpty = found.count(Objects.requireNonNull(treeCounts.get(prefix))) == 0;
       (isEmpty ? emptyTrees : deletedTrees).add(prefix);
-      copiesBelow(prefix).forEach(Copy::delete);
+      copiesUnder(prefix).forEach(WorkingCopy::delete);
     }
 
     /** Overlays the effects of the operations so far on the stored tree. */
@@ -283,7 +283,7 @@ final class KvTransaction {
       List<String> deleted = List.copyOf(deletedTrees);
       Set<String> removed = new HashSet<>();
       Map<String, LongFunction<Pair>> written = new HashMap<>();
-      for (Copy copy : copiesBelow(prefix)) {
+      for (WorkingCopy copy : copiesUnder(prefix)) {
         if (copy.written) {
           written.put(copy.stored.key(), copy.snapshot(true));
         } else if (!copy.exists) {
@@ -301,8 +301,8 @@ final class KvTransaction {
     }
 
     private void runOnKey(int position, TxnOperation operation) {
-      Copy copy = Objects.requireNonNull(copies.get(operation.key()));
-      String objection = objection(position, operation, copy);
+      WorkingCopy copy = Objects.requireNonNull(copies.get(operation.key()));
+      String objection = failureReason(position, operation, copy);
       if (objection != null) {
         failures.add(new Failure(position, objection));
         return;
@@ -325,43 +325,43 @@ final class KvTransaction {
     }
 
     /** Returns the reason why the operation fails, in Consul's wording, or null if it can run. */
-    private @Nullable String objection(int position, TxnOperation operation, Copy copy) {
+    private @Nullable String failureReason(int position, TxnOperation operation, WorkingCopy copy) {
       String key = "key \"" + operation.name() + "\"";
       boolean hasIndex = copy.hasIndex(operation.index());
       boolean holds = copy.meta.session().equals(operation.session());
       return switch (operation.verb()) {
         case SET, DELETE, DELETE_TREE, GET_OR_EMPTY, GET_TREE -> null;
-        case CAS -> unless(hasIndex, "failed to set " + key + ", index is stale");
+        case CAS -> failureUnless(hasIndex, "failed to set " + key + ", index is stale");
         case DELETE_CAS ->
-            unless(hasIndex || !copy.exists, "failed to delete " + key + ", index is stale");
-        case GET -> unless(copy.exists, key + " doesn't exist");
-        case CHECK_NOT_EXISTS -> unless(!copy.exists, key + " exists");
+            failureUnless(hasIndex || !copy.exists, "failed to delete " + key + ", index is stale");
+        case GET -> failureUnless(copy.exists, key + " doesn't exist");
+        case CHECK_NOT_EXISTS -> failureUnless(!copy.exists, key + " exists");
         case CHECK_INDEX ->
             copy.exists
-                ? unless(hasIndex, "failed index check for " + key)
+                ? failureUnless(hasIndex, "failed index check for " + key)
                 : "failed to check index, " + key + " doesn't exist";
         case CHECK_SESSION ->
             copy.exists
-                ? unless(holds, "failed session check for " + key)
+                ? failureUnless(holds, "failed session check for " + key)
                 : "failed to check session, " + key + " doesn't exist";
         case UNLOCK ->
-            unless(
+            failureUnless(
                 holds,
                 "failed to unlock " + key + ", lock isn't held, or is held by another session");
-        case LOCK -> objectionToLock(Objects.requireNonNull(lockReads.get(position)), copy, key);
+        case LOCK -> lockFailureReason(Objects.requireNonNull(lockReads.get(position)), copy, key);
       };
     }
 
-    private @Nullable String objectionToLock(LockReads lock, Copy copy, String key) {
+    private @Nullable String lockFailureReason(LockReads lock, WorkingCopy copy, String key) {
       if (!lock.hasValidSession(found)) {
         return lock.invalidSessionText();
       }
-      return unless(
+      return failureUnless(
           lock.isAvailable(found, copy.meta), "failed to lock " + key + ", lock is already held");
     }
 
-    private Transaction toTransaction() {
-      Transaction transaction = new Transaction();
+    private TxnBuilder toTransaction() {
+      TxnBuilder transaction = new TxnBuilder();
       lockReads.values().forEach(lock -> lock.ifUnchanged(transaction, found));
       emptyTrees.forEach(prefix -> transaction.ifAbsent(Keys.prefix(prefix)));
       deletedTrees.forEach(prefix -> transaction.nested(treeDeletion(prefix)));
@@ -372,21 +372,21 @@ final class KvTransaction {
               transaction.nested(change(key, copy));
             }
           });
-      return transaction.touch(OwnKeys.LAST_WRITE);
+      return transaction.touch(ConsulKeys.LAST_WRITE);
     }
 
-    private Transaction change(String key, Copy copy) {
-      Transaction step = copy.meta.writeTo(new Transaction(), key);
+    private TxnBuilder change(String key, WorkingCopy copy) {
+      TxnBuilder step = copy.meta.writeTo(new TxnBuilder(), key);
       if (copy.written) {
         copy.storedMeta.putValue(step, copy.stored, copy.value, copy.meta);
       } else {
-        mark(step.delete(key), OwnKeys.directoryOf(key));
+        mark(step.delete(key), ConsulKeys.directoryOf(key));
       }
       if (copy.storedMeta.isLocked() && !copy.storedMeta.session().equals(copy.meta.session())) {
-        step.delete(OwnKeys.held(copy.storedMeta.session(), key));
+        step.delete(ConsulKeys.held(copy.storedMeta.session(), key));
       }
       if (copy.meta.isLocked()) {
-        step.touch(OwnKeys.held(copy.meta.session(), key));
+        step.touch(ConsulKeys.held(copy.meta.session(), key));
       }
       return step;
     }
@@ -395,11 +395,11 @@ final class KvTransaction {
      * Deletes a tree except for the keys that the transaction puts, because the store rejects a put
      * and a delete of the same key.
      */
-    private Transaction treeDeletion(String prefix) {
+    private TxnBuilder treeDeletion(String prefix) {
       List<Keys> ranges = new ArrayList<>();
-      for (String base : List.of("", OwnKeys.META)) {
+      for (String base : List.of("", ConsulKeys.META)) {
         ByteString from = ByteString.copyFromUtf8(base + prefix);
-        for (Copy copy : copiesBelow(prefix)) {
+        for (WorkingCopy copy : copiesUnder(prefix)) {
           if (copy.written) {
             String spared = base + copy.stored.key();
             ByteString to = ByteString.copyFromUtf8(spared);
@@ -411,9 +411,9 @@ final class KvTransaction {
         }
         ranges.add(new Keys(from, Keys.prefix(base + prefix).end()));
       }
-      Transaction step = new Transaction();
+      TxnBuilder step = new TxnBuilder();
       ranges.forEach(step::delete);
-      mark(step, OwnKeys.parentOf(prefix));
+      mark(step, ConsulKeys.parentOf(prefix));
       return step;
     }
 
@@ -421,22 +421,22 @@ final class KvTransaction {
      * Adds the directory's delete mark, at most once. If the directory is now empty, the {@code
      * OrphanCollector} moves the mark later.
      */
-    private void mark(Transaction step, String directory) {
+    private void mark(TxnBuilder step, String directory) {
       if (markedDirectories.add(directory)) {
-        step.touch(OwnKeys.deleteMark(directory));
+        step.touch(ConsulKeys.deleteMark(directory));
       }
     }
 
-    private List<Copy> copiesBelow(String prefix) {
+    private List<WorkingCopy> copiesUnder(String prefix) {
       return copies.values().stream().filter(copy -> copy.stored.key().startsWith(prefix)).toList();
     }
   }
 
-  private static boolean isDeleted(Copy copy) {
+  private static boolean isDeleted(WorkingCopy copy) {
     return copy.stored.exists() && !copy.exists;
   }
 
-  private static @Nullable String unless(boolean holds, String objection) {
+  private static @Nullable String failureUnless(boolean holds, String objection) {
     return holds ? null : objection;
   }
 }

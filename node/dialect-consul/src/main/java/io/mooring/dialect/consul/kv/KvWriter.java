@@ -8,8 +8,8 @@ import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.ReadResult;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.StoredKey;
-import io.mooring.catalogue.store.Transaction;
 import io.mooring.catalogue.store.Transactions;
+import io.mooring.catalogue.store.TxnBuilder;
 import io.mooring.registry.web.Exchange;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Writes, locks and deletes KV values, and updates their {@link OwnKeys}. A false result means that
- * the caller's condition failed. Confined to its event loop.
+ * Writes, locks and deletes KV values, and updates their {@link ConsulKeys}. A false result means
+ * that the caller's condition failed. Confined to its event loop.
  *
  * <p>As in Consul, locks are advisory: a plain put to a locked key succeeds and keeps the holder.
  */
@@ -46,10 +46,10 @@ public final class KvWriter {
     if (put.flags() != 0 || put.value().size() > SMALL_VALUE_BYTES) {
       return readAndPut(root, put);
     }
-    Transaction write = new Transaction().put(put.key(), put.value()).touch(OwnKeys.LAST_WRITE);
-    Transaction unlessStored = new Transaction().ifValue(put.key(), put.value()).otherwise(write);
-    Transaction ifPlain =
-        new Transaction().ifAbsent(Keys.key(OwnKeys.meta(put.key()))).nested(unlessStored);
+    TxnBuilder write = new TxnBuilder().put(put.key(), put.value()).touch(ConsulKeys.LAST_WRITE);
+    TxnBuilder unlessStored = new TxnBuilder().ifValue(put.key(), put.value()).otherwise(write);
+    TxnBuilder ifPlain =
+        new TxnBuilder().ifAbsent(Keys.key(ConsulKeys.meta(put.key()))).nested(unlessStored);
     return transactions
         .commit(root, ifPlain)
         .compose(
@@ -62,7 +62,7 @@ public final class KvWriter {
   }
 
   private Future<Boolean> readAndPut(Requester root, Put put) {
-    return update(root, put.key(), current -> write(current, put, current.meta, new Transaction()));
+    return update(root, put.key(), current -> write(current, put, current.meta, new TxnBuilder()));
   }
 
   /** Writes if the key has the given index or, for index 0, if it is absent. */
@@ -74,7 +74,7 @@ public final class KvWriter {
           if (current.value.modRevision() != index) {
             return Decision.done(false);
           }
-          return write(current, put, current.meta, new Transaction().ifUnchanged(current.value));
+          return write(current, put, current.meta, new TxnBuilder().ifUnchanged(current.value));
         });
   }
 
@@ -96,8 +96,8 @@ public final class KvWriter {
           if (!lock.isAvailable(found, current.meta)) {
             return Decision.done(false);
           }
-          Transaction locking =
-              lock.ifUnchanged(new Transaction(), found).touch(OwnKeys.held(sessionId, key));
+          TxnBuilder locking =
+              lock.ifUnchanged(new TxnBuilder(), found).touch(ConsulKeys.held(sessionId, key));
           return write(current, put, current.meta.lockedBy(sessionId), locking);
         });
   }
@@ -111,7 +111,7 @@ public final class KvWriter {
           if (!current.meta.session().equals(sessionId)) {
             return Decision.done(false);
           }
-          Transaction unlocking = new Transaction().delete(OwnKeys.held(sessionId, put.key()));
+          TxnBuilder unlocking = new TxnBuilder().delete(ConsulKeys.held(sessionId, put.key()));
           return write(current, put, current.meta.unlocked(), unlocking);
         });
   }
@@ -121,7 +121,7 @@ public final class KvWriter {
    * nothing is written and no index changes.
    */
   private static Decision<Boolean> write(
-      Current current, Put put, KvMeta lock, Transaction transaction) {
+      Current current, Put put, KvMeta lock, TxnBuilder transaction) {
     KvMeta meta = lock.withFlags(put.flags());
     boolean sameValue = current.value.exists() && current.value.value().equals(put.value());
     if (sameValue && meta.equals(current.meta)) {
@@ -133,41 +133,41 @@ public final class KvWriter {
       // Leave the metadata key's revision unchanged, so that concurrent plain puts do not fail each
       // other's condition. Rewrite it only if the value has since been deleted through the etcd
       // API.
-      Transaction ifDeleted = new Transaction().ifAbsent(Keys.key(put.key()));
+      TxnBuilder ifDeleted = new TxnBuilder().ifAbsent(Keys.key(put.key()));
       transaction.nested(meta.writeTo(ifDeleted, put.key()));
     } else {
       meta.writeTo(transaction, put.key());
     }
-    return Decision.commit(transaction.touch(OwnKeys.LAST_WRITE), true);
+    return Decision.commit(transaction.touch(ConsulKeys.LAST_WRITE), true);
   }
 
   /** Deletes a key. As in Consul, deleting an absent key succeeds. */
   Future<Boolean> delete(Requester root, String key) {
-    return deleteIfPresent(root, key, new Transaction());
+    return deleteIfPresent(root, key, new TxnBuilder());
   }
 
   Future<Boolean> deleteIfIndex(Requester root, String key, long index) {
-    return deleteIfPresent(root, key, new Transaction().ifModRevision(key, index));
+    return deleteIfPresent(root, key, new TxnBuilder().ifModRevision(key, index));
   }
 
-  private Future<Boolean> deleteIfPresent(Requester root, String key, Transaction conditions) {
-    Transaction deletion = addDeletion(conditions, key).touch(OwnKeys.LAST_WRITE);
-    Transaction unlessAbsent =
-        new Transaction().ifAbsent(Keys.key(key)).otherwise(new Transaction().nested(deletion));
+  private Future<Boolean> deleteIfPresent(Requester root, String key, TxnBuilder conditions) {
+    TxnBuilder deletion = addDeletion(conditions, key).touch(ConsulKeys.LAST_WRITE);
+    TxnBuilder unlessAbsent =
+        new TxnBuilder().ifAbsent(Keys.key(key)).otherwise(new TxnBuilder().nested(deletion));
     return transactions
         .commit(root, unlessAbsent)
         .map(result -> result.succeeded() || result.nestedSucceeded());
   }
 
-  private static Transaction addDeletion(Transaction transaction, String key) {
-    return transaction.delete(key).delete(OwnKeys.meta(key)).nested(IndexMarks.forDeleteOf(key));
+  private static TxnBuilder addDeletion(TxnBuilder transaction, String key) {
+    return transaction.delete(key).delete(ConsulKeys.meta(key)).nested(IndexMarks.forDeleteOf(key));
   }
 
   Future<Boolean> deletePrefix(Requester root, String prefix) {
-    Transaction deletion =
-        new Transaction().delete(Keys.prefix(prefix)).delete(Keys.prefix(OwnKeys.meta(prefix)));
-    IndexMarks.markEmptied(deletion, prefix).touch(OwnKeys.LAST_WRITE);
-    Transaction unlessAbsent = new Transaction().ifAbsent(Keys.prefix(prefix)).otherwise(deletion);
+    TxnBuilder deletion =
+        new TxnBuilder().delete(Keys.prefix(prefix)).delete(Keys.prefix(ConsulKeys.meta(prefix)));
+    IndexMarks.markEmptied(deletion, prefix).touch(ConsulKeys.LAST_WRITE);
+    TxnBuilder unlessAbsent = new TxnBuilder().ifAbsent(Keys.prefix(prefix)).otherwise(deletion);
     return transactions.commit(root, unlessAbsent).map(true);
   }
 
@@ -176,7 +176,7 @@ public final class KvWriter {
    *
    * @param delayLeaseId the key cannot be locked until this lease expires; 0 for no lock delay
    */
-  public Future<Boolean> abandon(
+  public Future<Boolean> releaseInvalidatedLock(
       Requester root, String key, String sessionId, boolean delete, long delayLeaseId) {
     return update(
         root,
@@ -185,7 +185,7 @@ public final class KvWriter {
           if (!current.meta.session().equals(sessionId)) {
             return Decision.done(false);
           }
-          Transaction transaction = new Transaction().ifUnchanged(current.value).onReserve();
+          TxnBuilder transaction = new TxnBuilder().ifUnchanged(current.value).onReserve();
           if (delete) {
             addDeletion(transaction, key);
           } else {
@@ -193,9 +193,9 @@ public final class KvWriter {
             current.meta.unlocked().writeTo(transaction, key);
           }
           if (delayLeaseId != 0) {
-            transaction.put(OwnKeys.delay(key), ByteString.EMPTY, delayLeaseId);
+            transaction.put(ConsulKeys.delay(key), ByteString.EMPTY, delayLeaseId);
           }
-          return Decision.commit(transaction.touch(OwnKeys.LAST_WRITE), true);
+          return Decision.commit(transaction.touch(ConsulKeys.LAST_WRITE), true);
         });
   }
 
@@ -212,7 +212,7 @@ public final class KvWriter {
   private record KeyReads(Read value, Read meta) {
 
     KeyReads(String key) {
-      this(Read.key(key), Read.key(OwnKeys.meta(key)));
+      this(Read.key(key), Read.key(ConsulKeys.meta(key)));
     }
 
     Current in(ReadResult found) {

@@ -2,7 +2,7 @@ package io.mooring.dialect.consul.kv;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mooring.dialect.consul.http.Answer;
+import io.mooring.dialect.consul.http.IndexedResult;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
 import io.vertx.core.json.Json;
@@ -13,36 +13,37 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a KV or session read. See {@link Answer} for the index and revision.
+ * The result of a KV or session read. See {@link IndexedResult} for the index and revision.
  *
  * @param keyCount the total number of store keys across all pages
  */
-public record Listing<T>(Page<T> first, long keyCount, long index, long revision) {
+public record Listing<T>(KvPage<T> first, long keyCount, long index, long revision) {
 
   public <U> Listing<U> map(Function<List<T>, List<U>> convert) {
     return withPages(first.map(convert));
   }
 
-  <U> Listing<U> withPages(Page<U> other) {
+  <U> Listing<U> withPages(KvPage<U> other) {
     return new Listing<>(other, keyCount, index, revision);
   }
 
-  Answer answer(HttpReply reply) {
-    return new Answer(reply, index, revision);
+  IndexedResult respond(HttpReply reply) {
+    return new IndexedResult(reply, index, revision);
   }
 
   /** Encodes the items as a JSON array, which is streamed if there is more than one page. */
-  public Answer asArray() {
-    Supplier<Future<Page<T>>> second = first.next();
+  public IndexedResult asArray() {
+    Supplier<Future<KvPage<T>>> second = first.next();
     if (second == null) {
-      return answer(HttpReply.json(200, new JsonArray(first.items())));
+      return respond(HttpReply.json(200, new JsonArray(first.items())));
     }
     boolean hasElement = !first.items().isEmpty();
     StringBuilder beginning = new StringBuilder("[");
     append(beginning, first.items(), false);
     HttpReply reply = HttpReply.of(200, HttpReply.JSON, List.of(bytesOf(beginning)));
-    Answer.Tail tail = new Answer.Tail(keyCount, () -> new ArrayTail<>(second, hasElement));
-    return new Answer(reply, index, revision, tail);
+    IndexedResult.Tail tail =
+        new IndexedResult.Tail(keyCount, () -> new ArrayTail<>(second, hasElement));
+    return new IndexedResult(reply, index, revision, tail);
   }
 
   private static void append(StringBuilder array, List<?> elements, boolean hasElement) {
@@ -60,10 +61,10 @@ public record Listing<T>(Page<T> first, long keyCount, long index, long revision
 
   /** Encodes the remaining pages of an array, and its closing bracket. */
   private static final class ArrayTail<T> implements HttpReply.Pages {
-    private @Nullable Supplier<Future<Page<T>>> unread;
+    private @Nullable Supplier<Future<KvPage<T>>> unread;
     private boolean hasElement;
 
-    ArrayTail(Supplier<Future<Page<T>>> unread, boolean hasElement) {
+    ArrayTail(Supplier<Future<KvPage<T>>> unread, boolean hasElement) {
       this.unread = unread;
       this.hasElement = hasElement;
     }
@@ -73,7 +74,7 @@ public record Listing<T>(Page<T> first, long keyCount, long index, long revision
       return unread == null ? Future.succeededFuture() : unread.get().map(this::encode);
     }
 
-    private byte[] encode(Page<T> page) {
+    private byte[] encode(KvPage<T> page) {
       StringBuilder part = new StringBuilder();
       append(part, page.items(), hasElement);
       hasElement |= !page.items().isEmpty();

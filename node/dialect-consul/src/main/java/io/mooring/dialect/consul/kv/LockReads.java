@@ -3,7 +3,7 @@ package io.mooring.dialect.consul.kv;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.ReadResult;
-import io.mooring.catalogue.store.Transaction;
+import io.mooring.catalogue.store.TxnBuilder;
 import io.mooring.registry.json.Fields;
 import java.util.List;
 
@@ -22,9 +22,9 @@ final class LockReads {
   LockReads(String key, String sessionId) {
     this.namespace = Namespace.ofKey(key);
     this.sessionId = sessionId;
-    this.record = Read.key(OwnKeys.session(sessionId));
-    this.alive = Read.key(OwnKeys.alive(sessionId));
-    this.delay = Read.key(OwnKeys.delay(key));
+    this.record = Read.key(ConsulKeys.session(sessionId));
+    this.alive = Read.key(ConsulKeys.alive(sessionId));
+    this.delay = Read.key(ConsulKeys.delay(key));
   }
 
   List<Read> all() {
@@ -35,7 +35,7 @@ final class LockReads {
   boolean hasValidSession(ReadResult found) {
     return found.one(alive).exists()
         && Fields.tolerant(found.one(record).json())
-            .text(OwnKeys.SESSION_NAMESPACE)
+            .text(ConsulKeys.SESSION_NAMESPACE)
             .equals(namespace.name());
   }
 
@@ -55,7 +55,7 @@ final class LockReads {
    * Adds conditions that the session's liveness and the lock delay have not changed since they were
    * read.
    */
-  Transaction ifUnchanged(Transaction transaction, ReadResult found) {
+  TxnBuilder ifUnchanged(TxnBuilder transaction, ReadResult found) {
     return transaction.ifUnchanged(found.one(alive)).ifUnchanged(found.one(delay));
   }
 }

@@ -38,8 +38,8 @@ record PageSize(int keyCount) {
   }
 
   private static boolean isTooLarge(Throwable cause) {
-    return cause instanceof EtcdException refusal
-        && refusal.error().code() == Code.RESOURCE_EXHAUSTED;
+    return cause instanceof EtcdException rejection
+        && rejection.error().code() == Code.RESOURCE_EXHAUSTED;
   }
 
   /** Returns the size to try after a page of this size was read successfully. */

@@ -4,9 +4,9 @@ import io.mooring.api.error.Code;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.Transactions.Updated;
 import io.mooring.dialect.StoreAccess;
-import io.mooring.dialect.consul.http.Call;
 import io.mooring.dialect.consul.http.ConsulApi;
 import io.mooring.dialect.consul.http.ConsulLimits;
+import io.mooring.dialect.consul.http.ConsulRequest;
 import io.mooring.dialect.consul.http.IndexedReads;
 import io.mooring.dialect.consul.http.JsonFields;
 import io.mooring.dialect.consul.kv.KvReader.Pair;
@@ -42,8 +42,8 @@ public final class TxnRoute {
     api.add("PUT", "txn", this::serve).body(ConsulLimits.TXN_BYTES);
   }
 
-  private Future<HttpReply> serve(Call call) {
-    String root = OwnKeys.valuesOf(call.namespace());
+  private Future<HttpReply> serve(ConsulRequest call) {
+    String root = ConsulKeys.valuesOf(call.namespace());
     List<TxnOperation> operations = parse(call, root);
     indexed.requireLeader(call);
     KvTransaction transaction = new KvTransaction(operations);
@@ -77,7 +77,7 @@ public final class TxnRoute {
     return store.transactions().readAfterWrite(asRoot, reads.all()).map(reads::in);
   }
 
-  private static List<TxnOperation> parse(Call call, String root) {
+  private static List<TxnOperation> parse(ConsulRequest call, String root) {
     // The Go client encodes an empty operation list as null.
     Object sent = Objects.requireNonNullElseGet(call.exchange().jsonValue(), JsonArray::new);
     if (!(sent instanceof JsonArray body)) {

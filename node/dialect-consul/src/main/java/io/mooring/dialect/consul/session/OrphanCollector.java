@@ -7,14 +7,14 @@ import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.ReadResult;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.StoredKey;
-import io.mooring.catalogue.store.Transaction;
 import io.mooring.catalogue.store.Transactions;
+import io.mooring.catalogue.store.TxnBuilder;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.StoreAccess;
 import io.mooring.dialect.consul.http.ConsulApi;
-import io.mooring.dialect.consul.kv.DirectWrites;
+import io.mooring.dialect.consul.kv.ConsulKeys;
+import io.mooring.dialect.consul.kv.DirectWriteMarker;
 import io.mooring.dialect.consul.kv.KvMeta;
-import io.mooring.dialect.consul.kv.OwnKeys;
 import io.mooring.registry.leader.LeaderTask;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -24,33 +24,33 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Garbage-collects {@link OwnKeys} whose value, lock or namespace no longer exists. The delete
+ * Garbage-collects {@link ConsulKeys} whose value, lock or namespace no longer exists. The delete
  * itself cannot always remove them: the etcd API is unaware of them, and a prefix delete can orphan
  * any number.
  *
  * <p>It scans the keys of one {@link Kind} after a delete that may have orphaned some, and all
- * kinds whenever {@link DirectWrites} starts watching. Otherwise it performs no reads. Each removal
- * is conditional on the key being unchanged, so it can safely run concurrently with clients and
- * with another collector. Confined to its event loop.
+ * kinds whenever {@link DirectWriteMarker} starts watching. Otherwise it performs no reads. Each
+ * removal is conditional on the key being unchanged, so it can safely run concurrently with clients
+ * and with another collector. Confined to its event loop.
  */
-public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orphans {
+public final class OrphanCollector implements LeaderTask.Duty, DirectWriteMarker.OrphanListener {
 
   private static final int KEYS_PER_STEP = 32;
 
   /** A tick stops after this many steps that find nothing. Steps that find orphans do not count. */
   private static final int IDLE_STEPS_PER_TICK = 8;
 
-  private static final Future<Boolean> NEEDED = Future.succeededFuture(false);
+  private static final Future<Boolean> NOT_ORPHANED = Future.succeededFuture(false);
 
   private enum Kind {
     /** Sessions in a deleted namespace. */
-    SESSION(OwnKeys.SESSIONS),
+    SESSION(ConsulKeys.SESSIONS),
     /** Metadata keys with no value. */
-    META(OwnKeys.meta("/")),
+    META(ConsulKeys.meta("/")),
     /** Held-lock entries whose key was deleted while it was locked. */
-    HELD(OwnKeys.HELD),
+    HELD(ConsulKeys.HELD),
     /** Delete marks of empty directories. */
-    MARK(OwnKeys.deleteMark("/"));
+    MARK(ConsulKeys.deleteMark("/"));
 
     private final String prefix;
 
@@ -64,14 +64,14 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
   private final DialectLoop loop;
   private final StoreAccess store;
   private final Transactions transactions;
-  private final Sessions sessions;
+  private final SessionStore sessions;
 
   /** The kinds waiting to be scanned, in order. */
   private final Set<Kind> due = new LinkedHashSet<>();
 
   private @Nullable Scan scan;
 
-  public OrphanCollector(DialectLoop loop, StoreAccess store, Sessions sessions) {
+  public OrphanCollector(DialectLoop loop, StoreAccess store, SessionStore sessions) {
     this.loop = loop;
     this.store = store;
     this.transactions = store.transactions();
@@ -147,10 +147,10 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
 
   private Future<Boolean> collect(Kind kind, StoredKey key) {
     if (!key.keyBytes().isValidUtf8()) {
-      return NEEDED; // not written by the Consul API
+      return NOT_ORPHANED; // not written by the Consul API
     }
     return switch (kind) {
-      case SESSION -> collectSession(Session.of(key));
+      case SESSION -> collectSession(ConsulSession.of(key));
       case META -> collectMeta(key);
       case HELD -> collectHeld(key);
       case MARK -> collectMark(key);
@@ -161,39 +161,40 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
    * Destroys the session if its namespace's anchor is gone. An anchor that is newer than the
    * session belongs to a recreated namespace with the same name.
    */
-  private Future<Boolean> collectSession(Session session) {
+  private Future<Boolean> collectSession(ConsulSession session) {
     String namespace = session.owner().namespace();
-    if (!session.anchored() || !Namespace.isName(namespace)) {
-      return NEEDED;
+    if (!session.anchored() || !Namespace.isValidName(namespace)) {
+      return NOT_ORPHANED;
     }
-    Read anchor = Read.key(OwnKeys.anchorOf(Namespace.of(namespace))).keysOnly();
+    Read anchor = Read.key(ConsulKeys.anchorOf(Namespace.of(namespace))).keysOnly();
     return read(anchor)
         .map(found -> found.one(anchor))
         .compose(
             found ->
                 found.exists() && found.createRevision() <= session.index()
-                    ? NEEDED
+                    ? NOT_ORPHANED
                     : sessions.destroy(root(), session.id()).map(true));
   }
 
   private Future<Boolean> collectMeta(StoredKey meta) {
-    Keys key = Keys.key(meta.key().substring(OwnKeys.META.length()));
+    Keys key = Keys.key(meta.key().substring(ConsulKeys.META.length()));
     return exists(key)
-        .compose(exists -> exists ? NEEDED : remove(meta, new Transaction().ifAbsent(key)));
+        .compose(exists -> exists ? NOT_ORPHANED : remove(meta, new TxnBuilder().ifAbsent(key)));
   }
 
   private Future<Boolean> collectHeld(StoredKey held) {
-    int keyStart = held.key().indexOf('/', OwnKeys.HELD.length());
+    int keyStart = held.key().indexOf('/', ConsulKeys.HELD.length());
     if (keyStart < 0) {
-      return NEEDED;
+      return NOT_ORPHANED;
     }
-    String sessionId = held.key().substring(OwnKeys.HELD.length(), keyStart);
+    String sessionId = held.key().substring(ConsulKeys.HELD.length(), keyStart);
     String key = held.key().substring(keyStart);
     Read value = Read.key(key).keysOnly();
-    Read meta = Read.key(OwnKeys.meta(key));
+    Read meta = Read.key(ConsulKeys.meta(key));
     return read(value, meta)
         .map(found -> KvMeta.of(found.one(value), found.one(meta)).session())
-        .compose(holder -> holder.equals(sessionId) ? NEEDED : remove(held, new Transaction()));
+        .compose(
+            holder -> holder.equals(sessionId) ? NOT_ORPHANED : remove(held, new TxnBuilder()));
   }
 
   /**
@@ -201,19 +202,19 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
    * only to ancestors, whose indexes must not decrease.
    */
   private Future<Boolean> collectMark(StoredKey mark) {
-    String directory = mark.key().substring(OwnKeys.DELETED.length());
-    if (!OwnKeys.isValue(directory)) {
-      return remove(mark, new Transaction());
+    String directory = mark.key().substring(ConsulKeys.DELETED.length());
+    if (!ConsulKeys.isValue(directory)) {
+      return remove(mark, new TxnBuilder());
     }
     return nearestWithValues(directory)
         .compose(
-            heir -> {
-              if (heir.equals(directory)) {
-                return NEEDED;
+            ancestor -> {
+              if (ancestor.equals(directory)) {
+                return NOT_ORPHANED;
               }
-              Transaction move = new Transaction().ifAbsent(Keys.prefix(directory));
-              if (OwnKeys.isValue(heir)) {
-                move.touch(OwnKeys.deleteMark(heir));
+              TxnBuilder move = new TxnBuilder().ifAbsent(Keys.prefix(directory));
+              if (ConsulKeys.isValue(ancestor)) {
+                move.touch(ConsulKeys.deleteMark(ancestor));
               }
               return remove(mark, move);
             });
@@ -224,7 +225,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
    * the parent of the KV root.
    */
   private Future<String> nearestWithValues(String directory) {
-    if (!OwnKeys.isValue(directory)) {
+    if (!ConsulKeys.isValue(directory)) {
       return Future.succeededFuture(directory);
     }
     return exists(Keys.prefix(directory))
@@ -232,7 +233,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
             exists ->
                 exists
                     ? Future.succeededFuture(directory)
-                    : nearestWithValues(OwnKeys.parentOf(directory)));
+                    : nearestWithValues(ConsulKeys.parentOf(directory)));
   }
 
   private Future<Boolean> exists(Keys keys) {
@@ -244,7 +245,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
     return transactions.read(root(), Consistency.LOCAL, reads);
   }
 
-  private Future<Boolean> remove(StoredKey orphan, Transaction transaction) {
+  private Future<Boolean> remove(StoredKey orphan, TxnBuilder transaction) {
     transaction.ifUnchanged(orphan).delete(orphan.key());
     return transactions.commit(root(), transaction).map(true);
   }

@@ -16,16 +16,16 @@ import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
 import io.mooring.dialect.StoreAccess;
 import io.mooring.dialect.consul.agent.AgentIndex;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
 import io.mooring.dialect.consul.agent.AgentTable.LocalId;
+import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
 import io.mooring.dialect.consul.agent.ConsulDetails;
 import io.mooring.dialect.consul.agent.NodeRecord;
-import io.mooring.dialect.consul.http.Call;
 import io.mooring.dialect.consul.http.ConsulApi;
-import io.mooring.dialect.consul.kv.OwnKeys;
+import io.mooring.dialect.consul.http.ConsulRequest;
+import io.mooring.dialect.consul.kv.ConsulKeys;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.leader.LeaderTask;
 import io.mooring.registry.web.Exchange;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Invalidates sessions that depend on checks or on a node. Such a session has an {@link
- * OwnKeys#dependencies} key, and is invalidated when one of its checks has been critical or is
+ * ConsulKeys#dependencies} key, and is invalidated when one of its checks has been critical or is
  * removed, or when its node is deregistered.
  *
  * <p>As a background task, it reads those keys only after a check has failed, recovered or been
@@ -65,14 +65,14 @@ public final class SessionChecks implements LeaderTask.Duty {
    *
    * @param needsRecord whether removing the node's record invalidates the session
    */
-  private record Dependencies(Agent agent, List<String> checkIds, boolean needsRecord) {
+  private record Dependencies(NodeKey agent, List<String> checkIds, boolean needsRecord) {
 
     static Dependencies parse(JsonObject value) {
       Fields stored = Fields.tolerant(value);
       String namespace = stored.text("namespace");
       return new Dependencies(
-          new Agent(
-              Namespace.isName(namespace) ? Namespace.of(namespace) : Namespace.DEFAULT,
+          new NodeKey(
+              Namespace.isValidName(namespace) ? Namespace.of(namespace) : Namespace.DEFAULT,
               stored.text("node")),
           stored.texts("checks"),
           stored.isTrue("needsRecord"));
@@ -92,16 +92,16 @@ public final class SessionChecks implements LeaderTask.Duty {
    * Tells the expiry guard which checks sessions depend on. Deferring the failure of such a check
    * would keep its session alive.
    */
-  public static final class Format implements Dependents.Format {
+  public static final class DependentsFormat implements Dependents.Format {
 
     @Override
     public String sessionsPrefix() {
-      return OwnKeys.DEPENDENCIES;
+      return ConsulKeys.DEPENDENCIES;
     }
 
     @Override
-    public String sessionsMark() {
-      return OwnKeys.LAST_SESSION;
+    public String sessionsMarkerKey() {
+      return ConsulKeys.LAST_SESSION;
     }
 
     @Override
@@ -113,26 +113,26 @@ public final class SessionChecks implements LeaderTask.Duty {
 
     @Override
     public @Nullable InstanceName nodeOf(Namespace namespace, Instance instance) {
-      return ConsulDetails.isConsuls(instance)
-          ? NodeRecord.keyOf(new Agent(namespace, ConsulDetails.of(instance).node().name()))
+      return ConsulDetails.isConsulInstance(instance)
+          ? NodeRecord.keyOf(new NodeKey(namespace, ConsulDetails.of(instance).node().name()))
           : null;
     }
   }
 
-  private record CheckName(Agent agent, String id) {}
+  private record CheckName(NodeKey agent, String id) {}
 
   /**
    * An unmet dependency.
    *
    * @param text the error message, in Consul's wording
-   * @param isAbsence whether the dependency is missing from the catalog, rather than critical
+   * @param isMissing whether the dependency is missing from the catalog, rather than critical
    */
-  private record Problem(String text, boolean isAbsence) {}
+  private record UnmetDependency(String text, boolean isMissing) {}
 
   private final DialectLoop loop;
   private final StoreAccess store;
   private final AgentIndex index;
-  private final Sessions sessions;
+  private final SessionStore sessions;
   private final CatalogueCursor instanceCursor;
   private final CatalogueCursor nodeCursor;
 
@@ -143,7 +143,7 @@ public final class SessionChecks implements LeaderTask.Duty {
   private final Set<Namespace> postponed = new HashSet<>();
 
   public SessionChecks(
-      RegistryAccess registry, DialectLoop loop, AgentIndex index, Sessions sessions) {
+      RegistryAccess registry, DialectLoop loop, AgentIndex index, SessionStore sessions) {
     this.loop = loop;
     this.store = registry.store();
     this.index = index;
@@ -157,10 +157,10 @@ public final class SessionChecks implements LeaderTask.Duty {
   /**
    * Creates a session, unless one of its checks is critical, missing or not visible to the caller.
    */
-  Future<?> create(Call call, Session session) {
+  Future<?> create(ConsulRequest call, ConsulSession session) {
     Requester root = store.asRoot(call.requester());
-    Agent agent = new Agent(call.namespace(), session.node());
-    if (session.checkIds().isEmpty() && agent.equals(Agent.of(call))) {
+    NodeKey agent = new NodeKey(call.namespace(), session.node());
+    if (session.checkIds().isEmpty() && agent.equals(NodeKey.of(call))) {
       return sessions.create(root, session, null);
     }
     return index
@@ -173,10 +173,10 @@ public final class SessionChecks implements LeaderTask.Duty {
                 return sessions.create(root, session, null).mapEmpty();
               }
               Dependencies needs = new Dependencies(agent, session.checkIds(), needsRecord);
-              requireMet(reading, needs);
+              requireDependenciesMet(reading, needs);
               return sessions
                   .create(root, session, needs.encode())
-                  .compose(created -> confirm(call, session, needs));
+                  .compose(created -> recheckAfterCreate(call, session, needs));
             });
   }
 
@@ -184,10 +184,11 @@ public final class SessionChecks implements LeaderTask.Duty {
    * Rechecks the dependencies after creation, and destroys the session if they are unmet. The
    * background task may have processed a failure before the session's key existed.
    */
-  private Future<Void> confirm(Call call, Session session, Dependencies needs) {
+  private Future<Void> recheckAfterCreate(
+      ConsulRequest call, ConsulSession session, Dependencies needs) {
     return index
         .read(call.requester(), Consistency.LOCAL)
-        .map(reading -> requireMet(reading, needs))
+        .map(reading -> requireDependenciesMet(reading, needs))
         .<Void>mapEmpty()
         .recover(
             cause ->
@@ -196,38 +197,38 @@ public final class SessionChecks implements LeaderTask.Duty {
                     .transform(any -> Future.failedFuture(cause)));
   }
 
-  private Reading requireMet(Reading reading, Dependencies needs) {
-    List<Problem> problems = problemsOf(reading, needs);
+  private CatalogReading requireDependenciesMet(CatalogReading reading, Dependencies needs) {
+    List<UnmetDependency> problems = unmetDependencies(reading, needs);
     if (!problems.isEmpty()) {
       throw Exchange.error(Code.INTERNAL, problems.get(0).text()); // 500, as in Consul
     }
     return reading;
   }
 
-  private List<Problem> problemsOf(Reading reading, Dependencies needs) {
-    List<Problem> problems = new ArrayList<>();
+  private List<UnmetDependency> unmetDependencies(CatalogReading reading, Dependencies needs) {
+    List<UnmetDependency> problems = new ArrayList<>();
     if (needs.needsRecord && NodeRecord.find(reading.view(), needs.agent) == null) {
-      problems.add(new Problem("Missing node registration", true));
+      problems.add(new UnmetDependency("Missing node registration", true));
     }
     for (String id : needs.checkIds) {
       List<HealthCheck> checks =
-          index.holders(reading, needs.agent, LocalId.ofCheck(id)).stream()
+          index.findOwners(reading, needs.agent, LocalId.ofCheck(id)).stream()
               .map(holder -> visibleCheck(reading, holder, id))
               .filter(Objects::nonNull)
               .toList();
       if (checks.isEmpty()) {
-        problems.add(new Problem("Missing check '" + id + "' registration", true));
+        problems.add(new UnmetDependency("Missing check '" + id + "' registration", true));
       } else if (checks.stream().anyMatch(HealthCheck::isFailing)) {
-        problems.add(new Problem("Check '" + id + "' is in critical state", false));
+        problems.add(new UnmetDependency("Check '" + id + "' is in critical state", false));
       }
     }
     return problems;
   }
 
   private static @Nullable HealthCheck visibleCheck(
-      Reading reading, InstanceName holder, String id) {
+      CatalogReading reading, InstanceName holder, String id) {
     Instance instance = reading.view().instance(holder);
-    return instance != null && reading.selection().has(instance) ? instance.check(id) : null;
+    return instance != null && reading.selection().matches(instance) ? instance.check(id) : null;
   }
 
   // The background task.
@@ -247,22 +248,23 @@ public final class SessionChecks implements LeaderTask.Duty {
       return Future.succeededFuture();
     }
     Promise<Void> done = Promise.promise();
-    examine(Keys.prefix(OwnKeys.DEPENDENCIES), failures, done);
+    scanSessions(Keys.prefix(ConsulKeys.DEPENDENCIES), failures, done);
     return done.future().onFailure(cause -> start());
   }
 
-  private void examine(Keys rest, Failures failures, Promise<Void> done) {
+  private void scanSessions(Keys rest, Failures failures, Promise<Void> done) {
     Read page = Read.of(rest).limit(SESSIONS_PER_STEP);
     store
         .transactions()
         .read(root(), Consistency.LOCAL, page)
-        .compose(found -> endFailed(found.all(page), failures).map(found))
+        .compose(found -> invalidateFailed(found.all(page), failures).map(found))
         .onFailure(done::fail)
         .onSuccess(
             found -> {
               List<StoredKey> keys = found.all(page);
               if (found.hasMore(page)) {
-                loop.execute(() -> examine(rest.after(keys.get(keys.size() - 1)), failures, done));
+                loop.execute(
+                    () -> scanSessions(rest.after(keys.get(keys.size() - 1)), failures, done));
               } else {
                 done.complete();
               }
@@ -273,7 +275,7 @@ public final class SessionChecks implements LeaderTask.Duty {
    * Invalidates the sessions whose dependencies have failed. Reads the catalog after the keys, so
    * that it includes the checks of the newest session.
    */
-  private Future<?> endFailed(List<StoredKey> keys, Failures failures) {
+  private Future<?> invalidateFailed(List<StoredKey> keys, Failures failures) {
     if (keys.isEmpty()) {
       return Future.succeededFuture();
     }
@@ -283,17 +285,17 @@ public final class SessionChecks implements LeaderTask.Duty {
             reading ->
                 Future.join(
                     keys.stream()
-                        .filter(key -> mustEnd(key, reading, failures))
-                        .map(key -> key.key().substring(OwnKeys.DEPENDENCIES.length()))
+                        .filter(key -> mustInvalidate(key, reading, failures))
+                        .map(key -> key.key().substring(ConsulKeys.DEPENDENCIES.length()))
                         .map(id -> sessions.destroy(root(), id))
                         .toList()));
   }
 
-  private boolean mustEnd(StoredKey key, Reading reading, Failures failures) {
+  private boolean mustInvalidate(StoredKey key, CatalogReading reading, Failures failures) {
     Dependencies needs = Dependencies.parse(key.json());
-    List<Problem> problems = problemsOf(reading, needs);
+    List<UnmetDependency> problems = unmetDependencies(reading, needs);
     Namespace namespace = needs.agent.namespace();
-    if (reading.view().isIncomplete(namespace) && problems.removeIf(Problem::isAbsence)) {
+    if (reading.view().isIncomplete(namespace) && problems.removeIf(UnmetDependency::isMissing)) {
       postponed.add(namespace);
     }
     return !problems.isEmpty()
@@ -301,9 +303,9 @@ public final class SessionChecks implements LeaderTask.Duty {
             .anyMatch(id -> lastFailure(reading, failures, needs.agent, id) > key.createRevision());
   }
 
-  private long lastFailure(Reading reading, Failures seen, Agent agent, String checkId) {
+  private long lastFailure(CatalogReading reading, Failures seen, NodeKey agent, String checkId) {
     long revision = seen.revisionOf(agent, checkId);
-    for (InstanceName name : index.holders(reading, agent, LocalId.ofCheck(checkId))) {
+    for (InstanceName name : index.findOwners(reading, agent, LocalId.ofCheck(checkId))) {
       Instance holder = reading.view().instance(name);
       HealthCheck check = holder == null ? null : holder.check(checkId);
       if (holder != null && check != null) {
@@ -318,11 +320,11 @@ public final class SessionChecks implements LeaderTask.Duty {
   }
 
   /** Tracks the checks that have failed or been removed since the last tick. */
-  private static final class Failures implements CatalogueCursor.Follower {
+  private static final class Failures implements CatalogueCursor.ChangeConsumer {
     private final Map<CheckName, Long> revisions = new HashMap<>();
     private boolean any;
 
-    long revisionOf(Agent agent, String checkId) {
+    long revisionOf(NodeKey agent, String checkId) {
       return revisions.getOrDefault(new CheckName(agent, checkId), 0L);
     }
 
@@ -335,7 +337,7 @@ public final class SessionChecks implements LeaderTask.Duty {
     public void changed(Change change) {
       Instance before = change.before();
       Instance after = change.after();
-      if (before == null || !ConsulDetails.isConsuls(before)) {
+      if (before == null || !ConsulDetails.isConsulInstance(before)) {
         return;
       }
       any |= after == null && change.service().ofNodes();
@@ -352,12 +354,12 @@ public final class SessionChecks implements LeaderTask.Duty {
       }
     }
 
-    private static Agent agentOf(Change change, Instance holder) {
+    private static NodeKey agentOf(Change change, Instance holder) {
       String node =
           change.service().ofNodes()
               ? NodeRecord.nameOf(holder)
               : ConsulDetails.of(holder).node().name();
-      return new Agent(change.service().namespace(), node);
+      return new NodeKey(change.service().namespace(), node);
     }
   }
 }

@@ -9,7 +9,7 @@ import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.StoreAccess;
 import io.mooring.dialect.consul.http.BlockingQueries.Subscriber;
 import io.mooring.dialect.consul.http.IndexedReads.Feed;
-import io.mooring.dialect.consul.kv.OwnKeys;
+import io.mooring.dialect.consul.kv.ConsulKeys;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -68,7 +68,7 @@ public final class SessionFeeds {
     };
   }
 
-  private static Stream<Object> subjectsOf(Session session) {
+  private static Stream<Object> subjectsOf(ConsulSession session) {
     String namespace = session.owner().namespace();
     return Stream.of(
         new OfSession(session.id()),
@@ -97,8 +97,8 @@ public final class SessionFeeds {
       this.seenRevision = afterRevision;
       this.opened =
           store
-              .watch(store.root(), Keys.prefix(OwnKeys.SESSIONS), afterRevision + 1, this)
-              .onFailure(cause -> onEnd());
+              .watch(store.root(), Keys.prefix(ConsulKeys.SESSIONS), afterRevision + 1, this)
+              .onFailure(cause -> onCanceled());
     }
 
     Runnable add(Object subject, long afterRevision, Subscriber subscriber) {
@@ -127,7 +127,7 @@ public final class SessionFeeds {
       seenRevision = newest;
       loop.execute(
           () ->
-              concernedBy(changes)
+              affectedSubjects(changes)
                   .otherwise(unknown -> List.copyOf(subscribers.keySet()))
                   .onSuccess(all -> subscribersOf(all).forEach(one -> one.onChange(newest))));
     }
@@ -136,7 +136,7 @@ public final class SessionFeeds {
      * Returns the subjects that the changes affect. A deleted record is read at the revision before
      * its deletion.
      */
-    private Future<List<Object>> concernedBy(List<KeyWatch.Change> changes) {
+    private Future<List<Object>> affectedSubjects(List<KeyWatch.Change> changes) {
       if (changes.size() > MAX_READS) {
         return Future.succeededFuture(List.copyOf(subscribers.keySet()));
       }
@@ -151,7 +151,7 @@ public final class SessionFeeds {
               found ->
                   reads.stream()
                       .flatMap(read -> found.all(read).stream())
-                      .flatMap(record -> subjectsOf(Session.of(record)))
+                      .flatMap(record -> subjectsOf(ConsulSession.of(record)))
                       .distinct()
                       .toList());
     }
@@ -163,7 +163,7 @@ public final class SessionFeeds {
     }
 
     @Override
-    public void onEnd() {
+    public void onCanceled() {
       closed = true;
       loop.execute(
           () -> subscribersOf(List.copyOf(subscribers.keySet())).forEach(Subscriber::onEnd));

@@ -8,15 +8,15 @@ import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.dialect.StoreAccess;
-import io.mooring.dialect.consul.http.Answer;
 import io.mooring.dialect.consul.http.BlockingQueries;
-import io.mooring.dialect.consul.http.Call;
 import io.mooring.dialect.consul.http.ConsulApi;
 import io.mooring.dialect.consul.http.ConsulLimits;
+import io.mooring.dialect.consul.http.ConsulRequest;
 import io.mooring.dialect.consul.http.IndexedReads;
 import io.mooring.dialect.consul.http.IndexedReads.Feed;
+import io.mooring.dialect.consul.http.IndexedResult;
+import io.mooring.dialect.consul.kv.ConsulKeys;
 import io.mooring.dialect.consul.kv.Listing;
-import io.mooring.dialect.consul.kv.OwnKeys;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
@@ -38,21 +38,21 @@ public final class SessionRoutes {
   private final StoreAccess store;
   private final IndexedReads indexed;
   private final SessionFeeds feeds;
-  private final Sessions sessions;
+  private final SessionStore sessions;
   private final SessionChecks checks;
 
   /** Reads sessions as root. */
   private interface Lookup {
-    Future<Listing<Session>> as(Requester root);
+    Future<Listing<ConsulSession>> as(Requester root);
   }
 
   private record Caller(String user, boolean isRoot, String namespace) {
 
-    boolean sharesNamespace(Session session) {
+    boolean sharesNamespace(ConsulSession session) {
       return session.owner().namespace().equals(namespace);
     }
 
-    boolean owns(Session session) {
+    boolean owns(ConsulSession session) {
       return sharesNamespace(session) && (isRoot || session.owner().user().equals(user));
     }
   }
@@ -61,7 +61,7 @@ public final class SessionRoutes {
       StoreAccess store,
       IndexedReads indexed,
       SessionFeeds feeds,
-      Sessions sessions,
+      SessionStore sessions,
       SessionChecks checks) {
     this.checks = checks;
     this.store = store;
@@ -82,30 +82,36 @@ public final class SessionRoutes {
   /**
    * Requires write permission for at least one KV key, because sessions are used only to lock keys.
    */
-  private Future<?> requireUseOfSessions(Call call) {
+  private Future<?> requireSessionPermission(ConsulRequest call) {
     return store.requireWriteOfAny(
-        call.requester(), Keys.prefix(OwnKeys.valuesOf(call.namespace())));
+        call.requester(), Keys.prefix(ConsulKeys.valuesOf(call.namespace())));
   }
 
-  private Future<HttpReply> create(Call call) {
+  private Future<HttpReply> create(ConsulRequest call) {
     Fields body = call.body();
     String namespace = call.namespace().name();
-    String id = Session.newId(namespace);
+    String id = ConsulSession.newId(namespace);
     indexed.requireLeader(call);
-    return requireUseOfSessions(call)
+    return requireSessionPermission(call)
         .compose(allowed -> store.user(call.requester()))
-        .map(user -> Session.define(body, id, call.node(), new Session.Owner(user, namespace)))
+        .map(
+            user ->
+                ConsulSession.parse(
+                    body, id, call.node(), new ConsulSession.Owner(user, namespace)))
         .compose(session -> checks.create(call, session))
         .map(HttpReply.json(200, JsonObject.of("ID", id)));
   }
 
-  private Future<HttpReply> renew(Call call) {
-    String id = call.requiredRest("session");
+  private Future<HttpReply> renew(ConsulRequest call) {
+    String id = call.requiredPathSuffix("session");
     HttpReply unknown = HttpReply.text(404, "Session id '" + id + "' not found");
     // Session records are immutable, so only a miss needs to contact the leader.
-    return findOwn(call, root -> sessions.find(root, id, Consistency.LOCAL))
+    return findOwned(call, root -> sessions.find(root, id, Consistency.LOCAL))
         .compose(
-            known -> known.isPresent() ? Future.succeededFuture(known) : findOwn(call, named(call)))
+            known ->
+                known.isPresent()
+                    ? Future.succeededFuture(known)
+                    : findOwned(call, lookupById(call)))
         .compose(
             found -> {
               if (found.isEmpty()) {
@@ -119,9 +125,9 @@ public final class SessionRoutes {
   }
 
   /** Destroys a session. As in Consul, this succeeds if the session does not exist. */
-  private Future<HttpReply> destroy(Call call) {
+  private Future<HttpReply> destroy(ConsulRequest call) {
     HttpReply done = HttpReply.json(200, true);
-    return findOwn(call, named(call))
+    return findOwned(call, lookupById(call))
         .compose(
             found -> {
               if (found.isEmpty()) {
@@ -132,43 +138,45 @@ public final class SessionRoutes {
   }
 
   /** Finds the session that a write targets. Fails if it belongs to another user. */
-  private Future<Optional<Session>> findOwn(Call call, Lookup lookup) {
+  private Future<Optional<ConsulSession>> findOwned(ConsulRequest call, Lookup lookup) {
     indexed.requireLeader(call);
     return callerOf(call.requester(), call)
         .compose(
             caller ->
                 lookup
                     .as(store.asRoot(call.requester()))
-                    .compose(found -> own(call, caller, found.first().items())));
+                    .compose(found -> requireOwnership(call, caller, found.first().items())));
   }
 
-  private Future<Optional<Session>> own(Call call, Caller caller, List<Session> found) {
-    Optional<Session> session = found.stream().filter(caller::sharesNamespace).findAny();
+  private Future<Optional<ConsulSession>> requireOwnership(
+      ConsulRequest call, Caller caller, List<ConsulSession> found) {
+    Optional<ConsulSession> session = found.stream().filter(caller::sharesNamespace).findAny();
     if (session.isEmpty() || caller.owns(session.get())) {
       return Future.succeededFuture(session);
     }
     return session.get().owner().user().isEmpty()
-        ? requireUseOfSessions(call).map(session)
+        ? requireSessionPermission(call).map(session)
         : Future.failedFuture(EtcdError.PERMISSION_DENIED.exception());
   }
 
-  private Future<HttpReply> listOne(Call call) {
-    Feed feed = feeds.ofSession(call.requiredRest("session"));
-    return list(call, feed, named(call), any -> true);
+  private Future<HttpReply> listOne(ConsulRequest call) {
+    Feed feed = feeds.ofSession(call.requiredPathSuffix("session"));
+    return list(call, feed, lookupById(call), any -> true);
   }
 
-  private Future<HttpReply> listAll(Call call) {
-    return list(call, feeds.ofNamespace(call.namespace()), all(call), any -> true);
+  private Future<HttpReply> listAll(ConsulRequest call) {
+    return list(call, feeds.ofNamespace(call.namespace()), lookupAll(call), any -> true);
   }
 
-  private Future<HttpReply> listOfNode(Call call) {
-    String node = call.requiredRest("node name");
+  private Future<HttpReply> listOfNode(ConsulRequest call) {
+    String node = call.requiredPathSuffix("node name");
     Feed feed = feeds.ofNode(call.namespace(), node);
-    return list(call, feed, all(call), session -> session.node().equals(node));
+    return list(call, feed, lookupAll(call), session -> session.node().equals(node));
   }
 
-  private Future<HttpReply> list(Call call, Feed feed, Lookup lookup, Predicate<Session> selected) {
-    Function<Requester, Future<Answer>> read =
+  private Future<HttpReply> list(
+      ConsulRequest call, Feed feed, Lookup lookup, Predicate<ConsulSession> selected) {
+    Function<Requester, Future<IndexedResult>> read =
         requester ->
             callerOf(requester, call)
                 .compose(
@@ -177,25 +185,28 @@ public final class SessionRoutes {
                             .as(store.asRoot(requester))
                             .map(found -> encode(found, selected.and(caller::owns))));
     BlockingQueries.Source source =
-        indexed.ofStore(feed, () -> read.apply(call.renewedRequester()));
+        indexed.ofStore(feed, () -> read.apply(call.requesterWithNewDeadline()));
     indexed.requireLeader(call);
     return read.apply(call.requester()).compose(first -> indexed.reply(call, first, source));
   }
 
-  private static Answer encode(Listing<Session> found, Predicate<Session> shown) {
-    return found.map(page -> page.stream().filter(shown).map(Session::toJson).toList()).asArray();
+  private static IndexedResult encode(
+      Listing<ConsulSession> found, Predicate<ConsulSession> shown) {
+    return found
+        .map(page -> page.stream().filter(shown).map(ConsulSession::toJson).toList())
+        .asArray();
   }
 
-  private Lookup named(Call call) {
-    String id = call.requiredRest("session");
+  private Lookup lookupById(ConsulRequest call) {
+    String id = call.requiredPathSuffix("session");
     return root -> sessions.find(root, id, call.mode().ofStore());
   }
 
-  private Lookup all(Call call) {
+  private Lookup lookupAll(ConsulRequest call) {
     return root -> sessions.listAll(root, call.mode().ofStore());
   }
 
-  private Future<Caller> callerOf(Requester requester, Call call) {
+  private Future<Caller> callerOf(Requester requester, ConsulRequest call) {
     String namespace = call.namespace().name();
     return store
         .user(requester)

@@ -6,7 +6,7 @@ import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.StoreAccess;
 import io.mooring.dialect.consul.http.ConsulLimits;
-import io.mooring.dialect.consul.kv.OwnKeys;
+import io.mooring.dialect.consul.kv.ConsulKeys;
 import io.mooring.registry.leader.LeaderTask;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -35,21 +35,21 @@ public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener 
    * Delay before sweeping. A request that destroys a session also releases its locks, usually
    * within this time.
    */
-  private static final long HEAD_START_NS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long SWEEP_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final DialectLoop loop;
   private final RegistryAccess registry;
   private final StoreAccess store;
-  private final Sessions sessions;
+  private final SessionStore sessions;
 
   /** The IDs of invalidated sessions that are waiting to be swept, oldest first. */
   private final Set<String> waiting = new LinkedHashSet<>();
 
   private final Set<String> sweeping = new HashSet<>();
   private @Nullable KeyWatch watch;
-  private boolean onDuty;
+  private boolean running;
 
-  public SessionSweeper(DialectLoop loop, RegistryAccess registry, Sessions sessions) {
+  public SessionSweeper(DialectLoop loop, RegistryAccess registry, SessionStore sessions) {
     this.loop = loop;
     this.registry = registry;
     this.store = registry.store();
@@ -58,29 +58,29 @@ public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener 
 
   @Override
   public void start() {
-    onDuty = true;
+    running = true;
   }
 
   @Override
   public Future<?> tick() {
     Future<?> watching = watch == null ? openWatch() : Future.succeededFuture();
-    return Future.join(watching, sessions.ended(store.root()).onSuccess(this::enqueue));
+    return Future.join(watching, sessions.findInvalidated(store.root()).onSuccess(this::enqueue));
   }
 
   @Override
   public void stop() {
-    onDuty = false;
+    running = false;
     closeWatch();
     waiting.clear();
   }
 
   private Future<?> openWatch() {
     return store
-        .watch(store.root(), Keys.prefix(OwnKeys.ALIVE), registry.revision() + 1, this)
+        .watch(store.root(), Keys.prefix(ConsulKeys.ALIVE), registry.revision() + 1, this)
         .onSuccess(
             opened -> {
               watch = opened;
-              if (!onDuty) {
+              if (!running) {
                 closeWatch();
               }
             });
@@ -98,23 +98,23 @@ public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener 
     List<String> ids = new ArrayList<>();
     for (KeyWatch.Change change : changes) {
       if (change.deleted()) {
-        ids.add(change.key().substring(OwnKeys.ALIVE.length()));
+        ids.add(change.key().substring(ConsulKeys.ALIVE.length()));
       }
     }
     if (!ids.isEmpty()) {
-      var unused = loop.timer(HEAD_START_NS, () -> enqueue(ids));
+      var unused = loop.timer(SWEEP_DELAY_NS, () -> enqueue(ids));
     }
   }
 
   @Override
-  public void onEnd() {
+  public void onCanceled() {
     loop.execute(this::closeWatch);
   }
 
   /** Queues sessions for sweeping. Any that do not fit are picked up by a later scan. */
   private void enqueue(Collection<String> ids) {
     for (String id : ids) {
-      if (onDuty && waiting.size() < ConsulLimits.SESSIONS && !sweeping.contains(id)) {
+      if (running && waiting.size() < ConsulLimits.SESSIONS && !sweeping.contains(id)) {
         waiting.add(id);
       }
     }
@@ -125,7 +125,8 @@ public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener 
    * Sweeps several sessions concurrently, so that their reads and writes share Raft round trips.
    */
   private void sweepWaiting() {
-    List<String> next = waiting.stream().limit(Sessions.LOCKS_PER_STEP - sweeping.size()).toList();
+    List<String> next =
+        waiting.stream().limit(SessionStore.LOCKS_PER_STEP - sweeping.size()).toList();
     next.forEach(waiting::remove);
     sweeping.addAll(next);
     next.forEach(this::sweep);
@@ -135,7 +136,8 @@ public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener 
     // A step holds the values of its locked keys in memory, so concurrent sweeps split one step's
     // quota.
     sessions
-        .finish(store.root(), id, () -> Sessions.LOCKS_PER_STEP / sweeping.size())
+        .releaseLocksAndDelete(
+            store.root(), id, () -> SessionStore.LOCKS_PER_STEP / sweeping.size())
         .onFailure(cause -> LOG.debug("failed to destroy a session; will retry", cause))
         .onComplete(done -> loop.execute(() -> onSwept(id)));
   }

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Probe;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
 import io.mooring.dialect.consul.http.JsonFields;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -77,8 +77,8 @@ public class ServiceDefinitionTest {
 
   @Test
   void aNodeTakesItsProbesAndTagsToItsNewAddress() {
-    Agent agent = new Agent(Namespace.DEFAULT, "web");
-    Draft node = NodeRecord.draft(agent, "10.0.0.7", Map.of(), null);
+    NodeKey agent = new NodeKey(Namespace.DEFAULT, "web");
+    InstanceDraft node = NodeRecord.draft(agent, "10.0.0.7", Map.of(), null);
     NodeRecord.of(node).setInCatalog("", Map.of("lan", "10.0.0.7", "wan", "192.0.2.1"));
     for (String host : List.of("localhost", "gateway")) {
       JsonObject check = JsonObject.of("TCP", host + ":22", "Interval", "1s");

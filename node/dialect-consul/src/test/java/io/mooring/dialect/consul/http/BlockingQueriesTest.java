@@ -28,21 +28,21 @@ class BlockingQueriesTest {
   private final FakeSource source = new FakeSource();
   private final BlockingQueries queries = new BlockingQueries(member);
 
-  private static Answer answer(String content, long index, long revision) {
-    return new Answer(HttpReply.text(200, content), index, revision);
+  private static IndexedResult answer(String content, long index, long revision) {
+    return new IndexedResult(HttpReply.text(200, content), index, revision);
   }
 
-  private Future<String> block(long index, Answer first) {
+  private Future<String> block(long index, IndexedResult first) {
     return block(ReadMode.DEFAULT, index, first);
   }
 
-  private Future<String> block(ReadMode mode, long index, Answer first) {
+  private Future<String> block(ReadMode mode, long index, IndexedResult first) {
     assertThat(queries.mustWait(index, first)).isTrue();
     Request request = new Request("topic", mode, index, TimeUnit.SECONDS.toNanos(WAIT_SECONDS));
-    return queries.add(request, first, source).answer().map(BlockingQueriesTest::show);
+    return queries.add(request, first, source).respond().map(BlockingQueriesTest::show);
   }
 
-  private static String show(Answer answer) {
+  private static String show(IndexedResult answer) {
     return new String(answer.reply().body().get(0), UTF_8) + "@" + answer.index();
   }
 
@@ -263,14 +263,14 @@ class BlockingQueriesTest {
     }
 
     @Override
-    public boolean hasLostLeader() {
+    public boolean isLeaderlessOrLagging() {
       return leaderlessSinceNs <= nowNs - TimeUnit.SECONDS.toNanos(3);
     }
   }
 
   private static final class FakeSource implements BlockingQueries.Source {
     private final List<Subscriber> subscribers = new ArrayList<>();
-    private final Deque<Promise<Answer>> reads = new ArrayDeque<>();
+    private final Deque<Promise<IndexedResult>> reads = new ArrayDeque<>();
     private int readCount;
     private boolean exactIndex = true;
     private boolean needsLeader = true;
@@ -279,13 +279,13 @@ class BlockingQueriesTest {
       List.copyOf(subscribers).forEach(subscriber -> subscriber.onChange(revision));
     }
 
-    void changeTo(Answer result) {
+    void changeTo(IndexedResult result) {
       report(result.revision());
       reads.remove().complete(result);
     }
 
     @Override
-    public Future<Answer> read() {
+    public Future<IndexedResult> read() {
       readCount++;
       reads.add(Promise.promise());
       return reads.getLast().future();

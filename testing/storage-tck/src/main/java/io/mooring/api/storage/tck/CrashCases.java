@@ -100,13 +100,13 @@ abstract class CrashCases extends KeyCases {
     Snapshot snapshot = engine.snapshot();
     CompletableFuture<Void> closing = CompletableFuture.runAsync(engine::close);
     // Reads race with the close. Each returns a result or fails, and none touches freed memory.
-    boolean refused = false;
-    for (int i = 0; i < 100_000 && !refused; i++) {
+    boolean rejected = false;
+    for (int i = 0; i < 100_000 && !rejected; i++) {
       try {
         snapshot.get(bytes("key" + i % 20), Long.MAX_VALUE, true);
       } catch (io.mooring.api.storage.EngineException e) {
         assertThat(e.kind()).isEqualTo(io.mooring.api.storage.EngineException.Kind.CLOSED);
-        refused = true;
+        rejected = true;
       }
     }
     snapshot.close();

@@ -40,7 +40,7 @@ public abstract class EngineCrashTck {
 
   private static final int ROUNDS = Integer.getInteger("mooring.crash.rounds", Volume.of(1, 5));
   private static final long SEED = Seed.of("mooring.crash.seed");
-  private static final int LONGEST_LIFE_MS = 700;
+  private static final int MAX_CHILD_LIFETIME_MS = 700;
 
   @TempDir Path directory;
 
@@ -89,7 +89,7 @@ public abstract class EngineCrashTck {
     if (!early) {
       awaitFirstDurable(child, lines);
     }
-    boolean exited = child.waitFor(random.nextInt(LONGEST_LIFE_MS), TimeUnit.MILLISECONDS);
+    boolean exited = child.waitFor(random.nextInt(MAX_CHILD_LIFETIME_MS), TimeUnit.MILLISECONDS);
     assertThat(exited).as("%s: child died by itself: %s", where, lines).isFalse();
     child.destroyForcibly().waitFor();
     reader.join();

@@ -30,7 +30,7 @@ abstract class KeyCases extends CompactionCases {
     List<byte[]> keys = new ArrayList<>();
     for (int value : new int[] {0x00, 0x01, 0x02, 0x7f, 0x80, 0xfe, 0xff}) {
       for (int length : new int[] {1, 2, 3, 7, 8, 9, 16, 100}) {
-        keys.add(run(value, length));
+        keys.add(repeatedBytes(value, length));
       }
     }
     exerciseKeys(keys);
@@ -70,17 +70,17 @@ abstract class KeyCases extends CompactionCases {
   void keysAroundAndFarBeyondTheLimitOfLmdb() {
     List<byte[]> keys = new ArrayList<>();
     for (int length : new int[] {1, 400, 470, 480, 490, 495, 496, 500}) {
-      keys.add(run('k', length));
+      keys.add(repeatedBytes('k', length));
     }
     for (int length = 503; length <= 514; length++) {
-      keys.add(run('k', length));
-      keys.add(run(0x00, length));
-      keys.add(run(0xff, length));
+      keys.add(repeatedBytes('k', length));
+      keys.add(repeatedBytes(0x00, length));
+      keys.add(repeatedBytes(0xff, length));
     }
-    keys.add(run('k', 1_023));
-    keys.add(run('k', 70_000));
-    keys.add(run('k', Volume.of(1 << 17, 1 << 20)));
-    keys.add(run(0xff, Volume.of(1 << 17, 1 << 20)));
+    keys.add(repeatedBytes('k', 1_023));
+    keys.add(repeatedBytes('k', 70_000));
+    keys.add(repeatedBytes('k', Volume.of(1 << 17, 1 << 20)));
+    keys.add(repeatedBytes(0xff, Volume.of(1 << 17, 1 << 20)));
     exerciseKeys(keys);
   }
 
@@ -90,7 +90,7 @@ abstract class KeyCases extends CompactionCases {
     List<byte[]> keys = new ArrayList<>();
     for (int length : new int[] {480, 511, 512, 600, 5_000}) {
       for (int tail : new int[] {0, 1, 2, 'x', 0xfe, 0xff}) {
-        byte[] key = run('p', length);
+        byte[] key = repeatedBytes('p', length);
         key[length - 1] = (byte) tail;
         keys.add(key);
         byte[] longer = Arrays.copyOf(key, length + 1);
@@ -105,7 +105,7 @@ abstract class KeyCases extends CompactionCases {
   @Covers({"S13", "S15"})
   void theLargestKeyAndTheLargestValueSurviveARestart() {
     int bytes = Volume.of(8 << 20, LARGEST_REQUEST_BYTES);
-    byte[] key = run('k', bytes);
+    byte[] key = repeatedBytes('k', bytes);
     byte[] value = new byte[bytes];
     new Random(31).nextBytes(value);
     store.put("a", "before").put("z", "after");
@@ -119,7 +119,8 @@ abstract class KeyCases extends CompactionCases {
     try (Snapshot snapshot = engine().snapshot()) {
       assertRange(snapshot, store.model(), FIRST, null, store.revision());
       assertRange(snapshot, store.model(), key, bytes("l"), store.revision());
-      assertRange(snapshot, store.model(), run('k', bytes + 1), bytes("v"), store.revision());
+      assertRange(
+          snapshot, store.model(), repeatedBytes('k', bytes + 1), bytes("v"), store.revision());
     }
     store.next().delete(key).delete(bytes("v")).commit();
     store.put("z", "later").commit(store.revision());
@@ -137,13 +138,13 @@ abstract class KeyCases extends CompactionCases {
           TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
           while (keys.size() < 60) {
             int length = random.nextInt(8) == 0 ? 500 + random.nextInt(30) : 1 + random.nextInt(6);
-            keys.add(worst(random, length));
+            keys.add(adversarialKey(random, length));
           }
           exerciseKeys(new ArrayList<>(keys));
         });
   }
 
-  private static byte[] worst(Random random, int length) {
+  private static byte[] adversarialKey(Random random, int length) {
     byte[] key = new byte[length];
     byte[] alphabet = {0, 1, (byte) 0xfe, (byte) 0xff};
     for (int i = 0; i < length; i++) {
@@ -162,7 +163,7 @@ abstract class KeyCases extends CompactionCases {
     Collections.shuffle(shuffled, new Random(23));
     shuffled.forEach(key -> store.next().put(key, 1, bytes("first")));
     store.commit();
-    assertBorders(keys);
+    assertRangeBoundaries(keys);
     for (int i = 0; i < shuffled.size(); i++) {
       store.next();
       if (i % 3 == 0) {
@@ -178,17 +179,17 @@ abstract class KeyCases extends CompactionCases {
     }
     store.commit();
     assertEqualsModel(engine(), store.model());
-    assertBorders(keys);
+    assertRangeBoundaries(keys);
     engine().sync();
     store.commit(compact);
     reclaimTo(compact);
     assertEqualsModel(engine(), store.model());
     reopen();
     assertEqualsModel(engine(), store.model());
-    assertBorders(keys);
+    assertRangeBoundaries(keys);
   }
 
-  private void assertBorders(List<byte[]> keys) {
+  private void assertRangeBoundaries(List<byte[]> keys) {
     long revision = store.revision();
     Random random = new Random(29);
     try (Snapshot snapshot = engine().snapshot()) {
@@ -212,7 +213,7 @@ abstract class KeyCases extends CompactionCases {
     }
   }
 
-  private static byte[] run(int value, int length) {
+  private static byte[] repeatedBytes(int value, int length) {
     byte[] key = new byte[length];
     Arrays.fill(key, (byte) value);
     return key;

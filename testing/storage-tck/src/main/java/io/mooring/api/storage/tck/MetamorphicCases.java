@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * Tests long random sequences of operations, comparing everything observable with the model along
  * the way.
  */
-abstract class MetamorphicCases extends DamageCases {
+abstract class MetamorphicCases extends CorruptionCases {
 
   private static final int STEPS = Integer.getInteger("tck.steps", Volume.of(150, 300));
   private static final List<Table> TABLES = List.of(Table.values());
@@ -114,7 +114,7 @@ abstract class MetamorphicCases extends DamageCases {
       for (int step = 0; step < STEPS; step++) {
         writeABatch();
         readSomething();
-        upkeep();
+        randomMaintenance();
         if (restarts && random.nextInt(STEPS / 10) == 0) {
           restart();
         }
@@ -188,7 +188,7 @@ abstract class MetamorphicCases extends DamageCases {
       assertChanges(reader, store.model(), from, between(from, revision));
     }
 
-    private void upkeep() {
+    private void randomMaintenance() {
       switch (random.nextInt(30)) {
         case 0 -> held.add(new Held(engine().snapshot(), store.model().last()));
         case 1 -> {

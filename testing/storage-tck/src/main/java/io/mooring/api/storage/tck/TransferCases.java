@@ -189,22 +189,22 @@ abstract class TransferCases extends ConcurrencyCases {
     List<byte[]> whole = write(500);
     Random random = new Random(67);
     for (int i = 0; i < 60; i++) {
-      List<byte[]> damaged = new ArrayList<>(whole);
-      int at = random.nextInt(damaged.size());
-      byte[] chunk = damaged.get(at).clone();
+      List<byte[]> corrupt = new ArrayList<>(whole);
+      int at = random.nextInt(corrupt.size());
+      byte[] chunk = corrupt.get(at).clone();
       chunk[random.nextInt(chunk.length)] ^= (byte) (1 << random.nextInt(8));
-      damaged.set(at, chunk);
-      assertRefused(damaged, "corrupted|format version");
+      corrupt.set(at, chunk);
+      assertRejected(corrupt, "corrupted|format version");
     }
-    assertRefused(whole.subList(0, whole.size() - 1), "truncated after chunk");
-    assertRefused(whole.subList(1, whole.size()), "header|magic");
-    assertRefused(without(whole, 2), "received chunk 3, expected chunk 2");
+    assertRejected(whole.subList(0, whole.size() - 1), "truncated after chunk");
+    assertRejected(whole.subList(1, whole.size()), "header|magic");
+    assertRejected(without(whole, 2), "received chunk 3, expected chunk 2");
     List<byte[]> longer = new ArrayList<>(whole);
     longer.add(whole.get(1));
-    assertRefused(longer, "trailing bytes|after the end marker");
+    assertRejected(longer, "trailing bytes|after the end marker");
     List<byte[]> cut = new ArrayList<>(whole);
     cut.set(3, Arrays.copyOf(cut.get(3), cut.get(3).length - 7));
-    assertRefused(cut, "chunk 3");
+    assertRejected(cut, "chunk 3");
   }
 
   private static List<byte[]> without(List<byte[]> chunks, int index) {
@@ -213,7 +213,7 @@ abstract class TransferCases extends ConcurrencyCases {
     return rest;
   }
 
-  private void assertRefused(List<byte[]> chunks, String reason) {
+  private void assertRejected(List<byte[]> chunks, String reason) {
     assertThatThrownBy(
             () -> {
               try (TransferReader reader = TransferReader.verifying()) {

@@ -39,19 +39,19 @@ public final class ClusterDriver implements ClusterControl {
   private static final int UDP_ATTEMPTS = 20;
 
   private final ClusterLog log = new ClusterLog();
-  private final Members members = new Members();
+  private final ClusterTopology members = new ClusterTopology();
   private final List<ReservedPort> ports = new ArrayList<>();
   private final List<Path> dataDirectories = new ArrayList<>();
-  private Users users = new Users(List.of());
+  private PredefinedUsers users = new PredefinedUsers(List.of());
   private @Nullable ClusterCa ca;
 
   /** The membership at bootstrap. */
-  private List<Member> founders = List.of();
+  private List<Member> initialMembership = List.of();
 
   @Override
   public List<MemberIdentity> start(ClusterSpec spec) {
     Path directory = Path.of(spec.directory());
-    users = new Users(spec.users());
+    users = new PredefinedUsers(spec.users());
     Map<String, String> shared = new HashMap<>(DEFAULT_FLAGS);
     if (spec.tls() != ClusterSpec.Tls.OFF) {
       ca = new ClusterCa(directory.resolve("tls"));
@@ -79,7 +79,7 @@ public final class ClusterDriver implements ClusterControl {
       members.add(
           new MemberSlot(name, clientUrl, peerUrls.get(index), flags, spec.memoryBytes(), log));
     }
-    found();
+    bootstrap();
     return members.all().stream().map(MemberSlot::identity).toList();
   }
 
@@ -108,11 +108,11 @@ public final class ClusterDriver implements ClusterControl {
   }
 
   /** Bootstraps the cluster from empty data directories. */
-  private void found() {
+  private void bootstrap() {
     members.all().forEach(MemberSlot::start);
     members.awaitServing(members.all());
-    Proposals.run(members, "the users", users::restore);
-    founders = members.awaitLeader().membership();
+    LeaderProposer.run(members, "the users", users::restore);
+    initialMembership = members.awaitLeader().membership();
   }
 
   @Override
@@ -127,18 +127,18 @@ public final class ClusterDriver implements ClusterControl {
 
   @Override
   public void kill(int member) {
-    noted("kill", member).end(ControlledMember::kill);
+    logAndGet("kill", member).stop(ControlledMember::kill);
   }
 
   @Override
   public void stop(int member) {
-    noted("stop", member).end(ControlledMember::close);
+    logAndGet("stop", member).stop(ControlledMember::close);
   }
 
   @Override
   public void restart(int index) {
-    MemberSlot member = noted("restart", index);
-    member.end(ControlledMember::close);
+    MemberSlot member = logAndGet("restart", index);
+    member.stop(ControlledMember::close);
     member.start();
     List<MemberSlot> majority = members.majority();
     if (majority.contains(member) || member.failure() != null) {
@@ -148,22 +148,22 @@ public final class ClusterDriver implements ClusterControl {
 
   @Override
   public void pause(int member) {
-    noted("pause", member).pause();
+    logAndGet("pause", member).pause();
   }
 
   @Override
   public void resume(int member) {
-    noted("resume", member).resume();
+    logAndGet("resume", member).resume();
   }
 
   @Override
   public void dropConnections(int member) {
-    noted("drop the connections of", member).dropConnections();
+    logAndGet("drop the connections of", member).dropConnections();
   }
 
   @Override
   public void dropResponses(int member) {
-    noted("drop the responses of", member).dropResponses();
+    logAndGet("drop the responses of", member).dropResponses();
   }
 
   @Override
@@ -172,16 +172,16 @@ public final class ClusterDriver implements ClusterControl {
       throw new IllegalArgumentException(
           "the delay must be between 0 and 100 years, not " + perSync);
     }
-    noted("delay by " + perSync + " each sync of", member).slowDisk(perSync);
+    logAndGet("delay by " + perSync + " each sync of", member).slowDisk(perSync);
   }
 
   @Override
   public void fillDisk(int index) {
-    MemberSlot member = noted("fill the disk of", index);
+    MemberSlot member = logAndGet("fill the disk of", index);
     member.fillDisk(true);
     if (members.majority().contains(member)) {
       members.awaitLeader();
-      AlarmMember alarm = Store.noSpaceAlarm(member.id());
+      AlarmMember alarm = StoreOperations.noSpaceAlarm(member.id());
       members.await("the NOSPACE alarm", () -> member.view().alarms().contains(alarm));
       members.awaitApplied(member.view().appliedIndex());
     }
@@ -189,13 +189,14 @@ public final class ClusterDriver implements ClusterControl {
 
   @Override
   public void restoreDisk(int index) {
-    MemberSlot member = noted("restore the disk of", index);
+    MemberSlot member = logAndGet("restore the disk of", index);
     member.slowDisk(Duration.ZERO);
     member.fillDisk(false);
     if (members.majority().contains(member)) {
       // The member would clear its alarm automatically, but only after a second.
-      List<AlarmMember> alarm = List.of(Store.noSpaceAlarm(member.id()));
-      Proposals.run(members, "the alarm to clear", leader -> Store.clear(leader, alarm));
+      List<AlarmMember> alarm = List.of(StoreOperations.noSpaceAlarm(member.id()));
+      LeaderProposer.run(
+          members, "the alarm to clear", leader -> StoreOperations.clear(leader, alarm));
     }
   }
 
@@ -258,7 +259,8 @@ public final class ClusterDriver implements ClusterControl {
   public long compact() {
     log.note("compact");
     AtomicLong revision = new AtomicLong();
-    Proposals.run(members, "the compaction", leader -> revision.set(Store.compact(leader)));
+    LeaderProposer.run(
+        members, "the compaction", leader -> revision.set(StoreOperations.compact(leader)));
     return revision.get();
   }
 
@@ -266,33 +268,33 @@ public final class ClusterDriver implements ClusterControl {
   public void reset() {
     log.note("reset");
     members.heal();
-    members.all().forEach(MemberSlot::endFaults);
+    members.all().forEach(MemberSlot::clearFaults);
     if (members.all().stream().allMatch(this::isIntact)) {
       List<MemberSlot> down = members.all().stream().filter(member -> !member.isUp()).toList();
       down.forEach(MemberSlot::start);
       members.awaitServing(members.all());
-      Proposals.run(members, "the reset", this::empty);
+      LeaderProposer.run(members, "the reset", this::clearState);
     } else {
-      foundAgain();
+      bootstrapAgain();
     }
   }
 
   private boolean isIntact(MemberSlot member) {
     List<Member> known = member.membership();
-    return member.failure() == null && (known.isEmpty() || known.equals(founders));
+    return member.failure() == null && (known.isEmpty() || known.equals(initialMembership));
   }
 
-  private void empty(Proposals leader) {
-    Store.clearAlarms(leader); // a CORRUPT alarm would block the deletes
-    Store.deleteKeys(leader);
-    Store.revokeLeases(leader);
+  private void clearState(LeaderProposer leader) {
+    StoreOperations.clearAlarms(leader); // a CORRUPT alarm would block the deletes
+    StoreOperations.deleteKeys(leader);
+    StoreOperations.revokeLeases(leader);
     if (leader.view().revision() > 1) {
-      Store.compact(leader);
+      StoreOperations.compact(leader);
     }
     users.restore(leader);
   }
 
-  private void foundAgain() {
+  private void bootstrapAgain() {
     log.note("bootstrap the cluster again because its membership changed or a member failed");
     members.killAll();
     members.all().forEach(MemberSlot::forgetMembership);
@@ -303,7 +305,7 @@ public final class ClusterDriver implements ClusterControl {
         throw new IllegalStateException("cannot delete " + directory + ": " + e, e);
       }
     }
-    found();
+    bootstrap();
   }
 
   @Override
@@ -332,7 +334,7 @@ public final class ClusterDriver implements ClusterControl {
   }
 
   /** Logs an action, and returns the member that it applies to. */
-  private MemberSlot noted(String action, int index) {
+  private MemberSlot logAndGet(String action, int index) {
     log.note(action + " " + nameOf(index));
     return members.get(index);
   }

@@ -36,13 +36,13 @@ final class ClusterLog {
             default ->
                 throw new IllegalArgumentException(
                     "log-level: \""
-                        + Secrets.plainPart(level)
+                        + Secrets.safePrefix(level)
                         + "\": must be debug, info, warn or error");
           };
       return new Source(log, name, threshold);
     }
 
-    boolean takes(Level level) {
+    boolean isEnabled(Level level) {
       return level.toInt() >= threshold.toInt();
     }
 

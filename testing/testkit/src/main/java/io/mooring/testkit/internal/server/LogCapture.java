@@ -114,7 +114,7 @@ public final class LogCapture implements SLF4JServiceProvider {
 
     private static boolean isEnabled(Level level) {
       return ControlledMember.currentTag() instanceof ClusterLog.Source source
-          && source.takes(level);
+          && source.isEnabled(level);
     }
   }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One member across restarts: its ports, its flags, and the faults that survive a restart. Each
- * start creates a new {@link ControlledMember}. Confined to the driver, except for {@link #end}.
+ * start creates a new {@link ControlledMember}. Confined to the driver, except for {@link #stop}.
  */
 final class MemberSlot {
 
@@ -31,18 +31,18 @@ final class MemberSlot {
   private final long memoryBytes;
   private final ClusterLog.Source log;
 
-  private @Nullable Life life;
+  private @Nullable MemberRun currentRun;
   private long id;
   private Duration clockOffset = Duration.ZERO;
   private Duration syncDelay = Duration.ZERO;
   private boolean diskFull;
-  private Set<Long> cutOff = Set.of();
+  private Set<Long> partitionedFrom = Set.of();
 
   /** The membership that the member knew when it last stopped. Empty if it has never stopped. */
   private List<Member> lastMembership = List.of();
 
   /** The state of one run of the member, from start to stop. */
-  private static final class Life {
+  private static final class MemberRun {
     final ControlledMember member;
 
     /** Completes with the cause if the member fails to start or stops unexpectedly. */
@@ -51,7 +51,7 @@ final class MemberSlot {
     boolean paused;
     boolean muted;
 
-    Life(Map<String, String> flags, long memoryBytes, ClusterLog.Source log) {
+    MemberRun(Map<String, String> flags, long memoryBytes, ClusterLog.Source log) {
       member = new ControlledMember(flags, memoryBytes, EVENT_LOOPS, log, failure::complete);
     }
   }
@@ -88,12 +88,12 @@ final class MemberSlot {
    * @throws IllegalArgumentException if a flag is invalid
    */
   void start() {
-    Life next = new Life(flags, memoryBytes, log);
+    MemberRun next = new MemberRun(flags, memoryBytes, log);
     var unused = next.member.advance(clockOffset);
     next.member.slowDisk(syncDelay);
     next.member.fillDisk(diskFull);
-    next.member.cut(cutOff);
-    life = next;
+    next.member.partitionFrom(partitionedFrom);
+    currentRun = next;
     var unusedToo =
         next.member
             .start()
@@ -105,11 +105,11 @@ final class MemberSlot {
   }
 
   /** Stops the member if it is up, and waits until it has shut down completely. */
-  void end(Consumer<ControlledMember> how) {
-    Life ending = life;
+  void stop(Consumer<ControlledMember> how) {
+    MemberRun ending = currentRun;
     if (ending != null) {
       lastMembership = membership();
-      life = null;
+      currentRun = null;
       how.accept(ending.member);
     }
   }
@@ -134,28 +134,28 @@ final class MemberSlot {
 
   /** Returns whether the member is starting or serving, even if paused. */
   boolean isUp() {
-    return life != null && !life.failure.isDone();
+    return currentRun != null && !currentRun.failure.isDone();
   }
 
   boolean isServing() {
-    return life != null && life.member.isRunning();
+    return currentRun != null && currentRun.member.isRunning();
   }
 
   boolean isPaused() {
-    return life != null && life.paused;
+    return currentRun != null && currentRun.paused;
   }
 
   /** Returns why the member failed to start or stopped unexpectedly, or null if it did neither. */
   @Nullable Throwable failure() {
-    return life == null ? null : life.failure.getNow(null);
+    return currentRun == null ? null : currentRun.failure.getNow(null);
   }
 
   /** Returns the member, which must be up. */
   ControlledMember member() {
-    if (life == null) {
+    if (currentRun == null) {
       throw new IllegalStateException(name + " is down");
     }
-    return life.member;
+    return currentRun.member;
   }
 
   View view() {
@@ -183,65 +183,69 @@ final class MemberSlot {
   }
 
   void pause() {
-    if (life == null || !isServing()) {
+    if (currentRun == null || !isServing()) {
       throw new IllegalStateException(name + " cannot be paused: it is " + state());
     }
-    life.member.pause();
-    life.paused = true;
+    currentRun.member.pause();
+    currentRun.paused = true;
   }
 
   void resume() {
-    if (life != null) {
-      life.member.resume();
-      life.paused = false;
+    if (currentRun != null) {
+      currentRun.member.resume();
+      currentRun.paused = false;
     }
   }
 
   void dropConnections() {
-    if (life != null && isServing()) {
-      life.member.dropClients();
-      life.muted = false;
+    if (currentRun != null && isServing()) {
+      currentRun.member.dropClients();
+      currentRun.muted = false;
     }
   }
 
   void dropResponses() {
-    if (life != null && isServing()) {
-      life.member.muteClients();
-      life.muted = true;
+    if (currentRun != null && isServing()) {
+      currentRun.member.muteClients();
+      currentRun.muted = true;
     }
   }
 
   void slowDisk(Duration delay) {
     syncDelay = delay;
-    if (life != null) {
-      life.member.slowDisk(delay);
+    if (currentRun != null) {
+      currentRun.member.slowDisk(delay);
     }
   }
 
   void fillDisk(boolean full) {
-    if (life != null && full != diskFull) {
-      life.member.fillDisk(full);
+    if (currentRun != null && full != diskFull) {
+      currentRun.member.fillDisk(full);
     }
     diskFull = full;
   }
 
   /** Blocks messages to these members, and unblocks messages to all others. */
-  void cut(Set<Long> memberIds) {
-    if (life != null && !memberIds.equals(cutOff)) {
-      life.member.cut(memberIds);
+  void partitionFrom(Set<Long> memberIds) {
+    if (currentRun != null && !memberIds.equals(partitionedFrom)) {
+      currentRun.member.partitionFrom(memberIds);
     }
-    cutOff = memberIds;
+    partitionedFrom = memberIds;
   }
 
   /** See {@link ControlledMember#prepareAdvance}. */
   CompletableFuture<Integer> prepareAdvance() {
-    return life == null ? CompletableFuture.completedFuture(1) : life.member.prepareAdvance();
+    return currentRun == null
+        ? CompletableFuture.completedFuture(1)
+        : currentRun.member.prepareAdvance();
   }
 
   /** See {@link ControlledMember#advance}. */
   CompletableFuture<Long> advance(Duration time) {
     clockOffset = clockOffset.plus(time);
-    return life == null ? CompletableFuture.completedFuture(0L) : life.member.advance(time);
+    return currentRun == null
+        ? CompletableFuture.completedFuture(0L)
+        : currentRun.member.advance(time);
   }
 
   Duration clockOffset() {
@@ -249,12 +253,12 @@ final class MemberSlot {
   }
 
   /** Clears the running member's faults, and those that a restart would reapply. */
-  void endFaults() {
-    cut(Set.of());
+  void clearFaults() {
+    partitionFrom(Set.of());
     slowDisk(Duration.ZERO);
     resume();
     fillDisk(false);
-    if (life != null && life.muted) {
+    if (currentRun != null && currentRun.muted) {
       dropConnections();
     }
   }
@@ -271,13 +275,13 @@ final class MemberSlot {
     ControlledMember member = member();
     return "%s%s in term %s at index %s"
         .formatted(
-            isPaused() ? "paused, " : cutOff.isEmpty() ? "" : "partitioned, ",
-            member.leaderId() == 0 ? "without a leader" : leads() ? "leader" : "follower",
+            isPaused() ? "paused, " : partitionedFrom.isEmpty() ? "" : "partitioned, ",
+            member.leaderId() == 0 ? "without a leader" : isLeader() ? "leader" : "follower",
             member.term(),
             member.appliedIndex());
   }
 
-  boolean leads() {
+  boolean isLeader() {
     return member().leaderId() == id();
   }
 }

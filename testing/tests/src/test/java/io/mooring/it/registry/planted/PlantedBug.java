@@ -65,7 +65,7 @@ enum PlantedBug {
   G8_ORPHANED_DRAINS_STAY(
       "it.registry.year.RegistryYearIT#finishedWorkLeavesNoKeyAndNoLease",
       "(?s)G8: keys.*/mooring/registry/control/",
-      "catalogue.control.OrphanedControls",
+      "catalogue.control.OrphanedOverrideSweeper",
       "if (since == null) {",
       "if (since == null || since.isBefore(now)) {"),
 
@@ -73,7 +73,7 @@ enum PlantedBug {
   G9_NO_SHARES(
       "catalogue.CatalogueIndexTest#aNamespaceThatRunsAwayLeavesTheOthersTheirInstancesAndCapacity",
       "Assertion",
-      "catalogue.Shares",
+      "catalogue.NamespaceShares",
       "return freeAfter >= 0 && borrowedBytes + borrowing <= borrowedPerFreeByte * freeAfter;",
       "return freeAfter >= 0;"),
 

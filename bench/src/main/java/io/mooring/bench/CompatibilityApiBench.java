@@ -1,0 +1,242 @@
+package io.mooring.bench;
+
+import io.mooring.bench.load.ClientPool;
+import io.mooring.bench.load.CompatibilityApiLoad;
+import io.mooring.bench.load.HttpCalls;
+import io.mooring.bench.load.HttpCalls.Call;
+import io.mooring.bench.load.RegistryProtocol;
+import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Report;
+import io.mooring.bench.report.Section;
+import io.mooring.bench.support.Text;
+import io.mooring.bench.support.Waits;
+import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.target.RegistryServer;
+import io.vertx.core.buffer.Buffer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/**
+ * Measures one member through a compatibility API, optionally alongside a real Eureka or Consul
+ * server. Heartbeats and lists are measured the same way for both APIs; subclasses supply the
+ * writes.
+ */
+abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench, ConsulBench {
+
+  static final int TTL_SECONDS = 3_600;
+
+  private static final int CONCURRENCY = 64;
+  private static final int READY_SECONDS = 120;
+  private static final int POLL_MS = 200;
+
+  /** A part of the workload that {@code --jobs} can select. */
+  enum Job {
+    HEARTBEATS,
+    /** For Consul, this includes blocking queries. */
+    LISTS,
+    WRITES
+  }
+
+  record Server(String name, int port, List<Long> processes) {
+    double cpuMs() {
+      return ProcessUsage.of(processes).cpuMs();
+    }
+
+    long compilerMs() {
+      return ProcessUsage.compilerMs(processes);
+    }
+  }
+
+  @Option(names = "--instances", description = "Number of registered instances [1000]")
+  int instances = 1_000;
+
+  @Option(names = "--seconds", description = "Duration of each job in a round [3s]")
+  double seconds = 3;
+
+  @Option(
+      names = "--jobs",
+      paramLabel = "A,B",
+      split = ",",
+      description = "Jobs to run: heartbeats, lists or writes [all]")
+  private List<Job> jobs = new ArrayList<>();
+
+  @Option(
+      names = "--peer",
+      description = "Server to compare with: a Eureka server jar or the consul executable")
+  private @Nullable Path peerProgram;
+
+  final Metric writeCpu = Metric.time("CPU time of a write", "on a warm server");
+
+  private final RegistryProtocol protocol;
+  private final Metric heartbeats = Metric.rate("Heartbeats", "64 connections");
+  private final Metric lists = Metric.rate("Lists", "64 connections, accepting gzip");
+  private final Metric memory = Metric.bytes("Memory", "after each round");
+
+  CompatibilityApiBench(RegistryProtocol protocol, WorkloadContext setup) {
+    super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
+    uses(turns, warmUp);
+    this.protocol = protocol;
+  }
+
+  /** Waits until the server lists all instances. */
+  abstract void awaitLists(HttpCalls calls, int port) throws IOException;
+
+  /** Measures reads that are specific to this API. Runs only against the Mooring member. */
+  void measureApiSpecificReads(HttpCalls calls, Server member) throws IOException {}
+
+  abstract void warmUpWrites(Server server) throws IOException;
+
+  /** Measures one round of writes on a warm server. */
+  abstract void measureWrites(HttpCalls calls, Server server) throws IOException;
+
+  final boolean has(Job job) {
+    return jobs.isEmpty() || jobs.contains(job);
+  }
+
+  @Override
+  void measure(List<ConnectedTarget> subjects) throws IOException {
+    ConnectedTarget subject = subjects.get(0);
+    int port = RegistryServer.freePort();
+    try (HttpCalls calls = new HttpCalls(CONCURRENCY);
+        ConnectedTarget member = startMember(subject, port);
+        RegistryServer peer = startPeerIfConfigured()) {
+      List<Server> servers = new ArrayList<>();
+      servers.add(new Server(subject.name(), port, member.target.processes()));
+      if (peer != null) {
+        servers.add(serverOf(peer));
+        additionalTargets.add(
+            new Report.TargetInfo(protocol.lowerCaseName(), peer.name(), "default settings"));
+      }
+      for (Server server : servers) {
+        progress.step(protocol.lowerCaseName() + ": registering instances, " + server.name);
+        fill(calls, server.port);
+      }
+      if (has(Job.HEARTBEATS) || has(Job.LISTS)) {
+        compare(servers, this::warmUpHeartbeatsAndLists, this::measureHeartbeatsAndLists);
+      }
+      measureApiSpecificReads(calls, servers.get(0));
+      // Writes run last, because they grow the servers' heaps.
+      if (has(Job.WRITES)) {
+        compare(servers, this::warmUpWrites, server -> measureWrites(calls, server));
+      }
+    }
+  }
+
+  /** Builds the report section, adding the subclass's description and metrics. */
+  final Section report(String ownDescription, List<Metric> ownMetrics) {
+    String description =
+        Text.format(
+            "One server holds %,d instances, %d per service. %s",
+            instances, RegistryProtocol.PER_SERVICE, ownDescription);
+    List<Metric> metrics = new ArrayList<>(List.of(heartbeats, lists, memory));
+    metrics.addAll(ownMetrics);
+    return section(description, metrics).withCurves(warmUp.curves());
+  }
+
+  final ConnectedTarget startMember(ConnectedTarget subject, int port) throws IOException {
+    List<String> flags = List.of("--listen-" + protocol.lowerCaseName() + "=127.0.0.1:" + port);
+    return subject.startVariant(protocol.lowerCaseName(), List.of(flags));
+  }
+
+  final @Nullable RegistryServer startPeerIfConfigured() throws IOException {
+    return peerProgram == null ? null : protocol.startServer(peerProgram);
+  }
+
+  final Server serverOf(RegistryServer peer) {
+    return new Server(protocol.lowerCaseName(), peer.port(), List.of(peer.process().pid()));
+  }
+
+  /** Warms up the servers, then measures each once per round, rotating which goes first. */
+  private void compare(
+      List<Server> servers, Rounds.Turn<Server> prepare, Rounds.Turn<Server> measure)
+      throws IOException {
+    for (Server server : servers) {
+      prepare.run(server);
+    }
+    for (int round = 0; round < turns.rounds(); round++) {
+      for (Server server : Rounds.order(round, servers)) {
+        turns.announce(protocol.lowerCaseName() + ":", round, server.name);
+        measure.run(server);
+      }
+    }
+  }
+
+  private void warmUpHeartbeatsAndLists(Server server) throws IOException {
+    if (has(Job.HEARTBEATS)) {
+      warmUp(server, "heartbeats", i -> protocol.heartbeat(server.port, i));
+    }
+    if (has(Job.LISTS)) {
+      warmUp(server, "lists", i -> protocol.list(server.port, i));
+    }
+  }
+
+  private void measureHeartbeatsAndLists(Server server) throws IOException {
+    ClientPool.PhaseListener timed = (elapsed, replies) -> elapsed >= seconds;
+    if (has(Job.HEARTBEATS)) {
+      heartbeats.add(server.name, rate(server, i -> protocol.heartbeat(server.port, i), timed));
+    }
+    if (has(Job.LISTS)) {
+      lists.add(server.name, rate(server, i -> protocol.list(server.port, i), timed));
+    }
+    memory.add(server.name, ProcessUsage.of(server.processes).anonymousKib() * 1024.0);
+  }
+
+  final void awaitReady(HttpCalls calls, int port) throws IOException {
+    until(calls, protocol.register(port, 0, TTL_SECONDS), reply -> true);
+  }
+
+  /** Registers the instances and waits until all are listed. */
+  private void fill(HttpCalls calls, int port) throws IOException {
+    awaitReady(calls, port);
+    calls.forAll(
+        CONCURRENCY,
+        instances,
+        i -> calls.sendExpectingSuccess(protocol.register(port, i, TTL_SECONDS)));
+    awaitLists(calls, port);
+  }
+
+  /** Waits until the list that contains {@code instance} has {@code expected} healthy instances. */
+  final void awaitList(HttpCalls calls, int port, int instance, int expected) throws IOException {
+    until(calls, protocol.list(port, instance), body -> protocol.count(body) == expected);
+  }
+
+  private static void until(HttpCalls calls, Call call, Predicate<Buffer> wanted)
+      throws IOException {
+    Waits.Condition isExpected =
+        () ->
+            calls.run(
+                () ->
+                    calls
+                        .sendExpectingSuccess(call)
+                        .map(it -> wanted.test(it.body()))
+                        .otherwise(false));
+    Waits.until(
+        isExpected, POLL_MS, READY_SECONDS, call.path() + " did not return the expected response");
+  }
+
+  private void warmUp(Server server, String what, IntFunction<Call> call) throws IOException {
+    warmUp.run(
+        server.name + " (" + what + ")",
+        server::compilerMs,
+        trend -> rate(server, call, untilWarm(trend)));
+  }
+
+  /** Stops a phase when {@code trend} allows it, or at the maximum warm-up time. */
+  final ClientPool.PhaseListener untilWarm(ClientPool.PhaseListener trend) {
+    return (elapsed, count) -> trend.mayStop(elapsed, count) || elapsed >= warmUp.mostSeconds();
+  }
+
+  /** Cycles through one request per instance, and returns the responses per second. */
+  private double rate(Server server, IntFunction<Call> call, ClientPool.PhaseListener until)
+      throws IOException {
+    try (CompatibilityApiLoad requests = new CompatibilityApiLoad(server.port)) {
+      return requests.rate(instances, call, until);
+    }
+  }
+}

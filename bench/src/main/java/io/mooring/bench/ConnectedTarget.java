@@ -1,0 +1,375 @@
+package io.mooring.bench;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.load.ClientPool;
+import io.mooring.bench.load.KeySpace;
+import io.mooring.bench.load.Mix;
+import io.mooring.bench.load.PeriodicCompactor;
+import io.mooring.bench.load.Recorder;
+import io.mooring.bench.support.Text;
+import io.mooring.bench.support.Waits;
+import io.mooring.bench.target.DiskUsage;
+import io.mooring.bench.target.ExternalServer;
+import io.mooring.bench.target.LocalServers;
+import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.target.ProductionSettings;
+import io.mooring.bench.target.Recipients;
+import io.mooring.bench.target.Target;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** A target that is ready for requests, together with its clients. */
+final class ConnectedTarget implements AutoCloseable {
+
+  private static final long READY_SECONDS = 60;
+  private static final long WRITE_SECONDS = 300;
+  private static final int REJECTED_PAUSE_MS = 10;
+  private static final int PENDING_PAUSE_MS = 50;
+  private static final int POLL_MS = 50;
+  private static final int IDLE_POLL_MS = 200;
+  private static final int MAX_IDLE_WAIT_MS = 3_000;
+  private static final int MAX_FLUSH_WAITS = 5;
+
+  /** After this long without a write, an engine flushes everything that it has buffered. */
+  private static final int FLUSH_DELAY_MS = 1_000;
+
+  final Target target;
+  final String version;
+  final KeySpace space;
+  final GrpcConnector connector;
+
+  /** Connects as {@code root}, for operations that require it. */
+  final GrpcConnector admin;
+
+  private final WorkloadContext setup;
+  private PeriodicCompactor compaction;
+  private List<Endpoint> recipients;
+  private ClientPool load;
+
+  boolean filled;
+
+  /** Whether the target has failed and is excluded from the rest of the run. */
+  boolean hasFailed;
+
+  /**
+   * Disk usage right after the keys were first loaded; null for an external server. Later sizes are
+   * not comparable, because a faster target accumulates more history.
+   */
+  @Nullable DiskUsage loadedFiles;
+
+  /** Records a failure of this target and converts it into an explanation for the user. */
+  UnaryOperator<IOException> failureHandler = UnaryOperator.identity();
+
+  /**
+   * Waits until the target is ready, and connects the clients.
+   *
+   * @throws IOException if it is not ready within a minute; if a member exited, the message
+   *     includes the end of its log
+   */
+  ConnectedTarget(Target target, GrpcConnector shared, WorkloadContext setup) throws IOException {
+    this.target = target;
+    this.setup = setup;
+    this.space = setup.space();
+    ProductionSettings production = production();
+    this.connector = production == null ? shared : shared.with(production.user());
+    this.admin = production == null ? shared : shared.with(production.root());
+    if (target instanceof ExternalServer) {
+      connector.logIn(target.endpoints().get(0));
+    }
+    awaitReady(READY_SECONDS, /* isEmpty= */ true);
+    this.version = Recipients.status(endpoint(), admin).getVersion();
+    this.compaction = newCompaction();
+    this.recipients = recipients();
+    this.load = setup.connect(connector, recipients);
+  }
+
+  private @Nullable ProductionSettings production() {
+    return target instanceof LocalServers servers ? servers.production() : null;
+  }
+
+  /**
+   * Each new store needs a new {@link PeriodicCompactor}, because that object remembers revisions.
+   */
+  private PeriodicCompactor newCompaction() {
+    return new PeriodicCompactor(admin, setup.compaction().seconds());
+  }
+
+  String name() {
+    return target.name();
+  }
+
+  /** Returns the address of the first member. */
+  Endpoint endpoint() {
+    return target.endpoints().get(0);
+  }
+
+  /**
+   * Starts an additional cluster with the same command as this target, and waits until it is ready.
+   *
+   * @param suffix appended to this target's name
+   * @param flagsByMember additional flags for each member
+   */
+  ConnectedTarget startVariant(String suffix, List<List<String>> flagsByMember) throws IOException {
+    LocalServers variant = servers().variant(suffix);
+    variant.start(flagsByMember);
+    return new ConnectedTarget(variant, connector, setup);
+  }
+
+  /**
+   * Grants the leases and writes all versions of the keys.
+   *
+   * @return the time taken to write the keys, in nanoseconds
+   */
+  long fill() throws IOException {
+    filled = true;
+    load.grantLeases();
+    compaction = newCompaction();
+    long startNs = System.nanoTime();
+    load.putKeys(setup.store().versions(), setup.store().order());
+    long tookNs = System.nanoTime() - startNs;
+
+    if (loadedFiles == null && target instanceof LocalServers servers) {
+      loadedFiles = settledFiles(servers);
+    }
+    return tookNs;
+  }
+
+  /** Measures the files once they stop changing. An engine flushes only after an idle period. */
+  private DiskUsage settledFiles(LocalServers servers) throws IOException {
+    long dataBytes = setup.store().totalBytes();
+    DiskUsage files = servers.diskUse(dataBytes);
+    for (int i = 0; i < MAX_FLUSH_WAITS; i++) {
+      double before = files.engineBytes();
+      Waits.pause(FLUSH_DELAY_MS);
+      awaitIdle(List.of(this));
+      files = servers.diskUse(dataBytes);
+      if (Double.compare(files.engineBytes(), before) == 0) {
+        break;
+      }
+    }
+    return files;
+  }
+
+  /** Excludes the target from the rest of the run, and returns the explanation for the user. */
+  IOException markFailed(IOException cause) {
+    hasFailed = true;
+    return failureHandler.apply(cause);
+  }
+
+  /** Throws if a member that the benchmark started is no longer running. */
+  void checkAlive() throws IOException {
+    @Nullable String log = target instanceof LocalServers servers ? servers.exitLog() : null;
+    if (log != null) {
+      throw new IOException(target.name() + " exited unexpectedly:\n" + log);
+    }
+  }
+
+  /** Returns the target as {@link LocalServers}. The benchmark must have started it. */
+  LocalServers servers() {
+    return (LocalServers) target;
+  }
+
+  /** Returns the index of the leader. */
+  int leader() throws IOException {
+    return Recipients.leader(target.endpoints(), admin);
+  }
+
+  /** Returns the store's current revision. */
+  long revision() throws IOException {
+    return Recipients.status(recipients().get(0), admin).getHeader().getRevision();
+  }
+
+  /** Puts random keys in a closed loop. */
+  Recorder put(double seconds, ClientPool.PhaseListener listener) throws IOException {
+    return run(Mix.parse("put", space), 0, seconds, listener);
+  }
+
+  /** Runs one phase like {@link ClientPool#run}, with periodic compaction. */
+  Recorder run(Mix mix, double perSecond, double seconds, ClientPool.PhaseListener listener)
+      throws IOException {
+    return load.run(mix, perSecond, seconds, compacting(seconds, listener));
+  }
+
+  /** Wraps a phase's progress listener so that it also compacts the target periodically. */
+  ClientPool.PhaseListener compacting(double seconds, ClientPool.PhaseListener listener) {
+    return compaction.during(seconds, recipients, listener);
+  }
+
+  /** Compacts all history, unless compaction is off. */
+  void compactAll() {
+    compaction.compactAll(recipients.get(0));
+  }
+
+  /** Makes the target finish its deferred work: compaction and flushing of buffered writes. */
+  void finishDeferredWork(boolean hasWritten) throws IOException {
+    if (hasWritten) {
+      compactAll();
+      Waits.pause(FLUSH_DELAY_MS);
+    }
+    awaitIdle(List.of(this));
+  }
+
+  /** Waits for any running compaction, then returns and clears the compaction warnings. */
+  List<String> takeCompactionWarnings() {
+    return compaction.takeProblems().stream().map(text -> target.name() + ": " + text).toList();
+  }
+
+  /**
+   * Returns the compaction warnings, plus one warning for each cause of failed requests in a phase.
+   */
+  List<String> failureWarnings(Recorder phase) {
+    List<String> all = new ArrayList<>(takeCompactionWarnings());
+    String format = "%s: %,d requests failed: %s";
+    phase.failures().forEach((why, count) -> all.add(Text.format(format, name(), count, why)));
+    return all;
+  }
+
+  /**
+   * Waits until a put to this member succeeds. Attempts may overlap, because the member may have
+   * forwarded an earlier one to a dead leader.
+   */
+  void awaitWrite(Endpoint member) throws IOException {
+    PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("bench-probe")).build();
+    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(WRITE_SECONDS);
+    CountDownLatch responded = new CountDownLatch(1);
+    try {
+      while (System.nanoTime() - deadlineNs < 0) {
+        CompletableFuture<?> attempt =
+            connector
+                .send(member, "/etcdserverpb.KV/Put", put)
+                .orTimeout(5, TimeUnit.SECONDS)
+                .thenRun(responded::countDown);
+        if (responded.await(REJECTED_PAUSE_MS, TimeUnit.MILLISECONDS)
+            || responded.await(attempt.isDone() ? 0 : PENDING_PAUSE_MS, TimeUnit.MILLISECONDS)) {
+          return;
+        }
+      }
+    } catch (InterruptedException e) {
+      throw new IOException("interrupted", e);
+    }
+    throw new IOException(target.name() + " accepted no writes within " + WRITE_SECONDS + " s");
+  }
+
+  /** Reconnects the clients as if the cluster had only these members. */
+  void connectAmong(List<Endpoint> members) throws IOException {
+    reconnect(setup.cluster().recipients().among(members, admin));
+  }
+
+  /** Returns the simulated clients. */
+  ClientPool load() {
+    return load;
+  }
+
+  /** Returns the members that the clients should currently send requests to. */
+  List<Endpoint> recipients() throws IOException {
+    return setup.cluster().recipients().among(target.endpoints(), admin);
+  }
+
+  /**
+   * Reconnects the clients if an election has changed the {@link #recipients()}, and returns
+   * whether it did.
+   */
+  boolean followLeader() throws IOException {
+    List<Endpoint> now = recipients();
+    if (now.equals(recipients)) {
+      return false;
+    }
+    reconnect(now);
+    return true;
+  }
+
+  /** Restarts the members with empty data directories, and waits until they are ready. */
+  void startEmpty() throws IOException {
+    servers().startEmpty();
+    filled = false;
+    compaction = newCompaction();
+    awaitReady(WRITE_SECONDS, /* isEmpty= */ true);
+    reconnect(recipients());
+  }
+
+  /** Waits until all members are ready after a restart, and reconnects the clients. */
+  void awaitRestart() throws IOException {
+    awaitReady(WRITE_SECONDS, /* isEmpty= */ false); // replay or catch-up can be slow
+    reconnect(recipients());
+  }
+
+  private void reconnect(List<Endpoint> members) throws IOException {
+    load.close();
+    recipients = members;
+    load = setup.connect(connector, recipients);
+  }
+
+  /** Waits until every member responds and knows a leader. */
+  void awaitReady(long seconds, boolean isEmpty) throws IOException {
+    Set<Endpoint> serving = new HashSet<>(); // not polled again, since logins are expensive
+    Waits.until(() -> allReady(serving, isEmpty), POLL_MS, seconds, name() + " is still not ready");
+  }
+
+  private boolean allReady(Set<Endpoint> serving, boolean isEmpty) throws IOException {
+    try {
+      checkAlive();
+    } catch (IOException ended) {
+      if (!servers().retryTakenPort(isEmpty)) {
+        throw ended;
+      }
+      serving.clear();
+    }
+    for (Endpoint member : target.endpoints()) {
+      if (!serving.contains(member) && !isReady(member)) {
+        return false;
+      }
+      serving.add(member);
+    }
+    return true;
+  }
+
+  private boolean isReady(Endpoint member) throws IOException {
+    try {
+      if (production() != null) {
+        ProductionSettings.logIn(member, admin, connector); // a restart invalidates tokens
+      }
+      return Recipients.status(member, admin).getLeader() != 0;
+    } catch (IOException notYet) {
+      if (target instanceof ExternalServer) {
+        throw new IOException(member + ": " + notYet.getMessage(), notYet);
+      }
+      return false;
+    }
+  }
+
+  static List<Long> processes(List<ConnectedTarget> subjects) {
+    return subjects.stream().flatMap(subject -> subject.target.processes().stream()).toList();
+  }
+
+  /**
+   * Waits until the targets are idle, so that background work such as JIT compilation and flushing
+   * does not slow down the next measurement. Gives up after a few seconds.
+   */
+  static void awaitIdle(List<ConnectedTarget> subjects) throws IOException {
+    List<Long> processes = processes(subjects);
+    for (int i = 0; i < MAX_IDLE_WAIT_MS / IDLE_POLL_MS; i++) {
+      double beforeMs = ProcessUsage.of(processes).cpuMs();
+      Waits.pause(IDLE_POLL_MS);
+      if (ProcessUsage.of(processes).cpuMs() - beforeMs <= IDLE_POLL_MS / 10) {
+        return;
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    load.close();
+    target.close();
+  }
+}

@@ -1,0 +1,275 @@
+package io.mooring.bench.load;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.mooring.api.error.Code;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnection;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.client.ResponseListener;
+import io.mooring.bench.load.RegistryShape.Style;
+import io.mooring.bench.support.Waits;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One client's connections to a cluster. This is either a single connection that fails over to the
+ * next server when it is lost or, as in etcd's Go client, one connection per server. Confined to
+ * one event loop.
+ */
+final class ClientChannel {
+
+  private static final int RETRY_MS = 20;
+  private static final int DRAIN_SECONDS = 3;
+
+  private final GrpcConnector connector;
+  private final EventLoop loop;
+  private final List<Endpoint> endpoints;
+  private final Style style;
+  private final List<Slot> slots = new ArrayList<>();
+  private int nextSlot;
+  private boolean closed;
+  private String failure = "";
+  private String rejection = "";
+  private long rejections;
+
+  /** Holds one connection, and reopens it on demand. */
+  private final class Slot {
+    int server;
+    @Nullable GrpcConnection connection;
+    @Nullable CompletableFuture<GrpcConnection> opening;
+
+    Slot(int server) {
+      this.server = server;
+    }
+
+    CompletableFuture<GrpcConnection> connect() {
+      if (opening != null) {
+        return opening;
+      }
+      Endpoint next =
+          endpoints.get(Math.floorMod(style == Style.GO ? server : server++, endpoints.size()));
+      CompletableFuture<GrpcConnection> result = new CompletableFuture<>();
+      opening = result;
+      var unused =
+          connector
+              .connect(loop, next)
+              .whenCompleteAsync(
+                  (opened, cause) -> {
+                    opening = null;
+                    connection = opened;
+                    if (opened == null) {
+                      result.completeExceptionally(cause);
+                      return;
+                    }
+                    if (closed) {
+                      opened.close();
+                    } else if (style == Style.GO) {
+                      opened.pingAfterData();
+                    }
+                    result.complete(opened);
+                  },
+                  loop);
+      return result;
+    }
+
+    boolean isOpen() {
+      return connection != null && connection.failureReason() == null;
+    }
+
+    void close() {
+      if (connection != null) {
+        connection.close();
+        connection = null;
+      }
+    }
+  }
+
+  /**
+   * Creates a link with a single connection, which is not open yet.
+   *
+   * @param number selects the first server, so that links spread evenly across the servers
+   */
+  ClientChannel(GrpcConnector connector, EventLoop loop, List<Endpoint> endpoints, int number) {
+    this(connector, loop, endpoints, number, Style.BATCHED);
+  }
+
+  /** Creates a link that imitates a client library. */
+  ClientChannel(
+      GrpcConnector connector, EventLoop loop, List<Endpoint> endpoints, int number, Style style) {
+    this.connector = connector;
+    this.loop = loop;
+    this.endpoints = endpoints;
+    this.style = style;
+    for (int i = 0; i < (style == Style.GO ? endpoints.size() : 1); i++) {
+      slots.add(new Slot(number + i));
+    }
+  }
+
+  /** Opens the connections. */
+  CompletableFuture<Void> connect() {
+    return Waits.all(slots.stream().map(Slot::connect).toList());
+  }
+
+  /** Closes the connections, and opens new ones. */
+  void reconnect() {
+    slots.forEach(Slot::close);
+    var unused = connect();
+  }
+
+  /**
+   * Moves to another server, as a load balancer would. Calls in flight get a grace period to
+   * finish.
+   */
+  void moveTo(int server) {
+    Slot slot = slots.get(0);
+    @Nullable GrpcConnection old = slot.connection;
+    slot.server = server;
+    var unused = slot.connect();
+    if (old != null) {
+      var unusedTimer = loop.schedule(old::close, DRAIN_SECONDS, TimeUnit.SECONDS);
+    }
+  }
+
+  /**
+   * Returns the connection for the next call, or null if none is open. Starts reopening any lost
+   * connection that it passes.
+   */
+  @Nullable GrpcConnection nextConnection() {
+    for (int i = 0; i < slots.size() && !closed; i++) {
+      Slot slot = slots.get(nextSlot);
+      nextSlot = nextSlot + 1 == slots.size() ? 0 : nextSlot + 1;
+      if (slot.isOpen()) {
+        return slot.connection;
+      }
+      var unused = slot.connect();
+    }
+    return null;
+  }
+
+  /**
+   * Retries a call, on any server, until it succeeds.
+   *
+   * @param request the encoded message, which is not released
+   * @param done runs when the call has succeeded
+   */
+  void callUntilDone(String path, ByteBuf request, Runnable done) {
+    @Nullable GrpcConnection open = nextConnection();
+    if (open == null) {
+      retry(() -> callUntilDone(path, request, done));
+      return;
+    }
+    open.call(
+        path,
+        request,
+        (status, reason) -> {
+          // These lease errors mean that an earlier attempt succeeded but its response was lost.
+          if (status == ResponseListener.OK
+              || reason.matches(".*lease (already exists|not found).*")) {
+            done.run();
+          } else {
+            failure = reason;
+            if (status == Code.RESOURCE_EXHAUSTED.number()) {
+              rejection = reason;
+              rejections++;
+            }
+            retry(() -> callUntilDone(path, request, done));
+          }
+        });
+  }
+
+  /**
+   * Like {@link #callUntilDone}, but returns a future. The request is sent by the next {@link
+   * #flush}.
+   */
+  CompletableFuture<Void> call(String path, MessageLite request) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    callUntilDone(path, Unpooled.wrappedBuffer(request.toByteArray()), () -> done.complete(null));
+    return done;
+  }
+
+  /** Like {@link #call}, but also flushes. */
+  CompletableFuture<Void> send(String path, MessageLite request) {
+    CompletableFuture<Void> done = call(path, request);
+    flush();
+    return done;
+  }
+
+  /** Reads one key (linearizable). */
+  CompletableFuture<Void> get(ByteString key) {
+    return send("/etcdserverpb.KV/Range", RangeRequest.newBuilder().setKey(key).build());
+  }
+
+  /** Reads all keys under a prefix (linearizable). */
+  CompletableFuture<Void> list(String prefix) {
+    return send(
+        "/etcdserverpb.KV/Range",
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(prefix))
+            .setRangeEnd(ResumingWatcher.endOf(prefix))
+            .build());
+  }
+
+  /**
+   * Runs a task after a short delay, and flushes. If no connection is open, the delay starts only
+   * when the current connection attempt finishes, because thousands of polling clients would
+   * saturate the load generator's core.
+   */
+  void retry(Runnable task) {
+    Runnable attempt =
+        () -> {
+          if (!closed) {
+            task.run();
+            flush();
+          }
+        };
+    @Nullable CompletableFuture<?> opening = slots.get(nextSlot).opening;
+    if (opening == null || slots.stream().anyMatch(Slot::isOpen)) {
+      opening = CompletableFuture.completedFuture(null);
+    }
+    var unused =
+        opening.whenComplete(
+            (open, cause) -> {
+              var unusedTimer = loop.schedule(attempt, RETRY_MS, TimeUnit.MILLISECONDS);
+            });
+  }
+
+  /** Returns the error of the most recent failed call; empty if none has failed. */
+  String failure() {
+    return failure;
+  }
+
+  /**
+   * Returns the number of calls that a member rejected for lack of space or because of overload.
+   */
+  long rejections() {
+    return rejections;
+  }
+
+  /** Returns the reason for the most recent rejection; empty if there was none. */
+  String rejection() {
+    return rejection;
+  }
+
+  /** Writes the buffered requests. */
+  void flush() {
+    for (int i = 0; i < slots.size(); i++) {
+      @Nullable GrpcConnection connection = slots.get(i).connection;
+      if (connection != null) {
+        connection.flush();
+      }
+    }
+  }
+
+  void close() {
+    closed = true;
+    slots.forEach(Slot::close);
+  }
+}

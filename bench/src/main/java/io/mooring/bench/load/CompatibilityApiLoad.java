@@ -1,0 +1,140 @@
+package io.mooring.bench.load;
+
+import io.mooring.bench.client.Http1Connections;
+import io.mooring.bench.load.HttpCalls.Call;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.IntFunction;
+import java.util.function.LongFunction;
+import java.util.stream.IntStream;
+
+/**
+ * Sends timed writes and lists to one server through the Eureka or Consul API, on 64 connections
+ * with one request in flight each. Not thread-safe.
+ */
+public final class CompatibilityApiLoad implements AutoCloseable {
+
+  public static final int CONNECTIONS = 64;
+  public static final int KEYS = 1_000;
+  public static final int VALUE_BYTES = 100;
+
+  private static final int TTL_SECONDS = 3_600;
+  private static final String PADDING = "v".repeat(VALUE_BYTES);
+
+  private final int port;
+  private final Http1Connections connections;
+  private long putCount;
+
+  public CompatibilityApiLoad(int port) throws IOException {
+    this.port = port;
+    this.connections = new Http1Connections(port);
+  }
+
+  /** Encodes registrations for consecutively numbered instances. */
+  public List<byte[]> registrations(RegistryProtocol protocol, int first, int count) {
+    return encode(first, count, number -> protocol.register(port, number, TTL_SECONDS));
+  }
+
+  /** Encodes the requests that undo {@link #registrations}. */
+  public List<byte[]> deregistrations(RegistryProtocol protocol, int first, int count) {
+    return encode(first, count, number -> protocol.deregister(port, number));
+  }
+
+  /** Encodes heartbeats for the instances of {@link #registrations}. */
+  public List<byte[]> heartbeats(RegistryProtocol protocol, int first, int count) {
+    return encode(first, count, number -> protocol.heartbeat(port, number));
+  }
+
+  private static List<byte[]> encode(int first, int count, IntFunction<Call> call) {
+    return IntStream.range(first, first + count)
+        .mapToObj(call)
+        .map(it -> Http1Connections.request(it.method().name(), it.path(), it.json()))
+        .toList();
+  }
+
+  /** Sends the requests, and returns the seconds until the last response. */
+  public double send(List<byte[]> requests) throws IOException {
+    long startNs = System.nanoTime();
+    for (byte[] request : requests) {
+      sendWhenFree(request);
+    }
+    awaitReplies();
+    return secondsSince(startNs);
+  }
+
+  /**
+   * Cycles through the batches, waiting for all responses to each before sending the next. Stops
+   * only at the end of a cycle.
+   */
+  public void repeat(List<List<byte[]>> batches, ClientPool.PhaseListener until)
+      throws IOException {
+    long startNs = System.nanoTime();
+    long count = 0;
+    boolean lastRound = false;
+    while (!lastRound) {
+      for (List<byte[]> batch : batches) {
+        for (byte[] request : batch) {
+          sendWhenFree(request);
+          lastRound |= until.mayStop(secondsSince(startNs), ++count);
+        }
+        awaitReplies();
+      }
+    }
+  }
+
+  /**
+   * Puts values into Consul's KV store. Each value is different, because putting the stored value
+   * again writes nothing.
+   *
+   * @return the number of puts
+   */
+  public long put(ClientPool.PhaseListener until) throws IOException {
+    return sendUntil(number -> nextPut(), until);
+  }
+
+  private byte[] nextPut() {
+    String value = (putCount + PADDING).substring(0, VALUE_BYTES);
+    return Http1Connections.request("PUT", "/v1/kv/bench/" + putCount++ % KEYS, value);
+  }
+
+  /** Cycles through {@code count} requests until stopped, and returns the responses per second. */
+  public double rate(int count, IntFunction<Call> call, ClientPool.PhaseListener until)
+      throws IOException {
+    List<byte[]> requests = encode(0, count, call);
+    long startNs = System.nanoTime();
+    return sendUntil(number -> requests.get((int) (number % count)), until) / secondsSince(startNs);
+  }
+
+  private long sendUntil(LongFunction<byte[]> request, ClientPool.PhaseListener until)
+      throws IOException {
+    long startNs = System.nanoTime();
+    long sent = 0;
+    do {
+      sendWhenFree(request.apply(sent++));
+    } while (!until.mayStop(secondsSince(startNs), sent));
+    awaitReplies();
+    return sent;
+  }
+
+  private void sendWhenFree(byte[] request) throws IOException {
+    if (connections.inFlight() == CONNECTIONS) {
+      connections.receive();
+    }
+    connections.send(request);
+  }
+
+  private void awaitReplies() throws IOException {
+    while (connections.inFlight() > 0) {
+      connections.receive();
+    }
+  }
+
+  private static double secondsSince(long startNs) {
+    return (System.nanoTime() - startNs) / 1e9;
+  }
+
+  @Override
+  public void close() throws IOException {
+    connections.close();
+  }
+}

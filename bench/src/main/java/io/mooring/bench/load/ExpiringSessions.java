@@ -1,0 +1,75 @@
+package io.mooring.bench.load;
+
+import io.mooring.bench.load.HttpCalls.Call;
+import io.mooring.bench.load.HttpCalls.Reply;
+import io.mooring.bench.support.Waits;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpMethod;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+
+/** Consul sessions that each hold a lock, are renewed together once, and then expire. */
+public final class ExpiringSessions {
+
+  /** Consul's minimum TTL is 10 s, and it expires a session after twice the TTL. */
+  private static final int LIFE_SECONDS = 20;
+
+  private static final String SESSION = "{\"TTL\":\"10s\",\"LockDelay\":\"0s\"}";
+  private static final String LOCKS = "/v1/kv/bench-locks/";
+  private static final int POLL_MS = 50;
+  private static final int TIMEOUT_SECONDS = 120;
+
+  private final HttpCalls calls;
+  private final int port;
+  private final String[] ids;
+
+  public ExpiringSessions(HttpCalls calls, int port, int count) {
+    this.calls = calls;
+    this.port = port;
+    this.ids = new String[count];
+  }
+
+  /**
+   * Returns the nanoseconds from when the last session is due to expire until all locks are
+   * released.
+   */
+  public long run() throws IOException {
+    calls.forAll(CompatibilityApiLoad.CONNECTIONS, ids.length, this::createAndLock);
+    calls.forAll(
+        CompatibilityApiLoad.CONNECTIONS,
+        ids.length,
+        number -> put("/v1/session/renew/" + ids[number], ""));
+    long dueNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIFE_SECONDS);
+    Waits.pause(TimeUnit.SECONDS.toMillis(LIFE_SECONDS));
+    Waits.until(
+        () -> !isAnyLocked(), POLL_MS, TIMEOUT_SECONDS, "expired sessions still hold their locks");
+    return System.nanoTime() - dueNs;
+  }
+
+  private Future<?> createAndLock(int number) {
+    return put("/v1/session/create", SESSION)
+        .compose(
+            created -> {
+              ids[number] = created.body().toJsonObject().getString("ID");
+              return put(LOCKS + number + "?acquire=" + ids[number], "holder");
+            })
+        .compose(
+            locked ->
+                locked.body().toString().strip().equals("true")
+                    ? Future.succeededFuture()
+                    : Future.failedFuture("cannot acquire the lock on an unlocked key"));
+  }
+
+  private Future<Reply> put(String path, String body) {
+    return calls.sendExpectingSuccess(new Call(HttpMethod.PUT, port, path, body));
+  }
+
+  private boolean isAnyLocked() throws IOException {
+    Call list = new Call(HttpMethod.GET, port, LOCKS + "?recurse", "");
+    return calls
+        .run(() -> calls.sendExpectingSuccess(list))
+        .body()
+        .toString()
+        .contains("\"Session\"");
+  }
+}

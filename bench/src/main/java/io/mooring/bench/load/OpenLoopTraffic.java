@@ -1,0 +1,227 @@
+package io.mooring.bench.load;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
+import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.mooring.bench.client.GrpcConnection;
+import io.mooring.bench.client.ResponseListener;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends open-loop requests from the clients of a {@link RegistryClients}. Arrivals form a Poisson
+ * process, and latency is measured from the scheduled time, so a slow server cannot reduce its own
+ * load. Failed requests are retried. It runs on the registry's event loop; the public methods may
+ * be called from any thread.
+ */
+public final class OpenLoopTraffic {
+
+  /** The kinds of requests. */
+  public enum Request {
+    GET(5),
+    LIST(12),
+    REPLACE(3),
+    RENEW(80);
+
+    /** This kind's share of all requests. */
+    public final int percent;
+
+    Request(int percent) {
+      this.percent = percent;
+    }
+  }
+
+  private static final List<Request> REQUESTS = List.of(Request.values());
+
+  private final RegistryClients registry;
+  private final EventLoop loop;
+  private final RegistryShape shape;
+  private final List<KeepAlives> streams = new ArrayList<>();
+  private final SplittableRandom random = new SplittableRandom(1);
+  private final ByteBuf encoded = Unpooled.buffer();
+  private final CompletableFuture<Void> drained = new CompletableFuture<>();
+  private Map<Request, Histogram> latencies = newHistograms();
+  private int inFlight;
+  private boolean stopped;
+
+  /** The registry's instances must have registered before {@link #start} is called. */
+  public OpenLoopTraffic(RegistryClients registry) {
+    this.registry = registry;
+    this.loop = registry.loop;
+    this.shape = registry.shape;
+    for (int i = 0; i < shape.clients(); i++) {
+      streams.add(new KeepAlives(registry.client(i)));
+    }
+  }
+
+  /**
+   * Opens each client's keepalive stream and starts sending.
+   *
+   * @param maxInFlight arrivals are skipped while this many requests await a response
+   */
+  public void start(int perSecond, int maxInFlight) {
+    loop.execute(
+        () -> {
+          streams.forEach(KeepAlives::open);
+          var unused =
+              Pacer.poisson(perSecond, random)
+                  .forEach(
+                      loop,
+                      () -> stopped || registry.isClosed(),
+                      dueNs -> {
+                        if (inFlight < maxInFlight) {
+                          send(dueNs);
+                        }
+                      });
+        });
+  }
+
+  private void send(long dueNs) {
+    Request request = nextRequest();
+    int instance = registry.idleFrom(random.nextInt(shape.instances()));
+    inFlight++;
+    if (instance < 0) {
+      // Every instance is being replaced, so the request waits for one.
+      Runnable again =
+          () -> {
+            inFlight--;
+            send(dueNs);
+          };
+      registry.client(0).retry(again);
+      return;
+    }
+    int client = random.nextInt(shape.clients());
+    CompletableFuture<Void> response =
+        switch (request) {
+          case GET -> registry.client(client).get(registry.key(instance));
+          case LIST -> registry.client(client).list(registry.prefix(instance));
+          case REPLACE -> registry.replaceRolling(instance);
+          case RENEW -> streams.get(instance % streams.size()).renew(registry.lease(instance));
+        };
+    var unused =
+        response.thenRun(
+            () -> {
+              Histogram histogram = Objects.requireNonNull(latencies.get(request));
+              Recorder.record(histogram, dueNs, System.nanoTime());
+              if (--inFlight == 0 && stopped) {
+                drained.complete(null);
+              }
+            });
+  }
+
+  private Request nextRequest() {
+    int rest = random.nextInt(100);
+    int i = 0;
+    while (rest >= REQUESTS.get(i).percent) {
+      rest -= REQUESTS.get(i++).percent;
+    }
+    return REQUESTS.get(i);
+  }
+
+  /** Returns the latencies, in microseconds, of the responses since the last call. */
+  public CompletableFuture<Map<Request, Histogram>> latencies() {
+    Map<Request, Histogram> next = newHistograms();
+    return CompletableFuture.supplyAsync(
+        () -> {
+          Map<Request, Histogram> taken = latencies;
+          latencies = next;
+          return taken;
+        },
+        loop);
+  }
+
+  /** Moves the clients that started on a member back to it, spread evenly over {@code seconds}. */
+  public void returnClients(int member, int members, double seconds) {
+    for (int i = member; i < streams.size(); i += members) {
+      ClientChannel link = streams.get(i).link;
+      long delayNs = (long) (seconds * 1e9 * i / streams.size());
+      var unused = loop.schedule(() -> link.moveTo(member), delayNs, NANOSECONDS);
+    }
+  }
+
+  /** Stops sending, waits for the responses, and returns how many did not arrive in time. */
+  public CompletableFuture<Integer> stop(int timeoutSeconds) {
+    loop.execute(
+        () -> {
+          stopped = true;
+          long waitSeconds = inFlight == 0 ? 0 : timeoutSeconds;
+          var unused = loop.schedule(() -> drained.complete(null), waitSeconds, SECONDS);
+        });
+    return drained.thenApplyAsync(end -> inFlight, loop);
+  }
+
+  private static Map<Request, Histogram> newHistograms() {
+    Map<Request, Histogram> all = new EnumMap<>(Request.class);
+    REQUESTS.forEach(request -> all.put(request, Recorder.newHistogram()));
+    return all;
+  }
+
+  private record Renewal(long lease, CompletableFuture<Void> response) {}
+
+  /** One client's keepalive stream. If it ends, it is reopened and pending renewals are resent. */
+  private final class KeepAlives implements ResponseListener {
+    final ClientChannel link;
+    private final List<Renewal> pending = new ArrayList<>();
+    private GrpcConnection.@Nullable Call stream;
+
+    KeepAlives(ClientChannel link) {
+      this.link = link;
+    }
+
+    void open() {
+      @Nullable GrpcConnection connection = link.nextConnection();
+      if (connection == null) {
+        link.retry(this::open);
+        return;
+      }
+      stream = connection.open("/etcdserverpb.Lease/LeaseKeepAlive", this);
+      pending.forEach(this::write);
+      link.flush();
+    }
+
+    CompletableFuture<Void> renew(long lease) {
+      Renewal renewal = new Renewal(lease, new CompletableFuture<>());
+      pending.add(renewal);
+      write(renewal);
+      link.flush();
+      return renewal.response;
+    }
+
+    private void write(Renewal renewal) {
+      GrpcConnection.@Nullable Call open = stream;
+      if (open != null) {
+        Protobuf.writeNumber(encoded.clear(), LeaseKeepAliveRequest.ID_FIELD_NUMBER, renewal.lease);
+        open.send(encoded, false);
+      }
+    }
+
+    @Override
+    public void message(ByteBuf message) {
+      long lease = Protobuf.number(message, LeaseKeepAliveResponse.ID_FIELD_NUMBER);
+      for (int i = 0; i < pending.size(); i++) {
+        if (pending.get(i).lease == lease) {
+          pending.remove(i).response.complete(null);
+          return;
+        }
+      }
+    }
+
+    @Override
+    public void end(int status, String reason) {
+      stream = null;
+      link.retry(this::open);
+    }
+  }
+}

@@ -1,0 +1,232 @@
+package io.mooring.bench.load;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.WatchCreateRequest;
+import io.mooring.api.etcdserverpb.WatchRequest;
+import io.mooring.api.etcdserverpb.WatchResponse;
+import io.mooring.bench.client.GrpcConnection;
+import io.mooring.bench.client.ResponseListener;
+import io.mooring.bench.support.Waits;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client that watches one or more prefixes on its own stream. If the connection is lost, it
+ * resumes on the next server after the last revision it saw, until its link is closed.
+ *
+ * <p>Each value contains a decimal change number, usually at the start; a value without one does
+ * not count as a change. Responses are parsed by hand, because with a thousand watchers, message
+ * objects would make the load generator slower than the servers.
+ */
+final class ResumingWatcher implements ResponseListener {
+
+  private static final int MAX_NUMBER_DIGITS = GeneratedData.DIGITS;
+
+  private static final int EVENTS = 11 << 3 | Protobuf.BYTES;
+  private static final int EVENT_TYPE = 1 << 3;
+  private static final int EVENT_KEY_VALUE = 2 << 3 | Protobuf.BYTES;
+  private static final int KEY = 1 << 3 | Protobuf.BYTES;
+  private static final int MOD_REVISION = 3 << 3;
+  private static final int VALUE = 5 << 3 | Protobuf.BYTES;
+
+  /** Receives a watcher's events, on its event loop. */
+  interface Observer {
+    /** Returns the offset of the change number within a value. */
+    default int numberOffset() {
+      return 0;
+    }
+
+    /** Called the first time that the watcher receives a change. */
+    void changed(int change);
+
+    /**
+     * Called when a key is deleted. {@code number} is the part of the key after the prefix, up to
+     * any hyphen.
+     */
+    default void deleted(int number) {}
+  }
+
+  private static final class Watch {
+    final ByteString from;
+    final ByteString to;
+    final @Nullable Observer observer;
+    final BitSet seen = new BitSet();
+    long nextRevision;
+    boolean accepted;
+
+    Watch(ByteString from, ByteString to, @Nullable Observer observer) {
+      this.from = from;
+      this.to = to;
+      this.observer = observer;
+    }
+  }
+
+  /** Completes when the server has accepted all watches for the first time. */
+  private final CompletableFuture<Void> accepted = new CompletableFuture<>();
+
+  private final ClientChannel link;
+
+  /** Indexed by watch ID. */
+  private final List<Watch> watches = new ArrayList<>(1);
+
+  private long eventCount;
+
+  /**
+   * Creates a watcher without starting it.
+   *
+   * @param prefix the prefix to watch, which must end with a slash
+   * @param observer null if the values are not numbered, in which case events are only counted
+   */
+  ResumingWatcher(ClientChannel link, String prefix, @Nullable Observer observer) {
+    this.link = link;
+    add(prefix, observer);
+  }
+
+  ResumingWatcher(ClientChannel link, ByteString from, ByteString to, @Nullable Observer observer) {
+    this.link = link;
+    watches.add(new Watch(from, to, observer));
+  }
+
+  /** Adds a watch to the stream. Must be called before the watcher starts. */
+  void add(String prefix, @Nullable Observer observer) {
+    watches.add(new Watch(ByteString.copyFromUtf8(prefix), endOf(prefix), observer));
+  }
+
+  /** Returns the range end for a prefix that ends with a slash. */
+  static ByteString endOf(String prefix) {
+    return ByteString.copyFromUtf8(prefix.substring(0, prefix.length() - 1) + '0');
+  }
+
+  /**
+   * Starts watchers on their event loop. The future completes when the server has accepted all of
+   * them.
+   *
+   * @param revision the start revision; 0 to start at the next change
+   */
+  static CompletableFuture<Void> startAll(
+      List<ResumingWatcher> watchers, Executor loop, long revision) {
+    loop.execute(
+        () -> {
+          for (ResumingWatcher watcher : watchers) {
+            watcher.watches.forEach(watch -> watch.nextRevision = revision);
+            watcher.start();
+          }
+          watchers.forEach(watcher -> watcher.link.flush());
+        });
+    return Waits.all(watchers.stream().map(watcher -> watcher.accepted).toList());
+  }
+
+  long eventCount() {
+    return eventCount;
+  }
+
+  /** Opens the stream, retrying until there is a connection. */
+  private void start() {
+    @Nullable GrpcConnection connection = link.nextConnection();
+    if (connection == null) {
+      link.retry(this::start);
+      return;
+    }
+    GrpcConnection.Call stream = connection.open("/etcdserverpb.Watch/Watch", this);
+    for (int id = 0; id < watches.size(); id++) {
+      Watch watch = watches.get(id);
+      WatchCreateRequest create =
+          WatchCreateRequest.newBuilder()
+              .setKey(watch.from)
+              .setRangeEnd(watch.to)
+              .setStartRevision(watch.nextRevision)
+              .setWatchId(id) // 0 lets the server choose, and its first ID is 0
+              .build();
+      WatchRequest request = WatchRequest.newBuilder().setCreateRequest(create).build();
+      stream.send(Unpooled.wrappedBuffer(request.toByteArray()), false);
+    }
+  }
+
+  @Override
+  public void message(ByteBuf message) {
+    long id =
+        watches.size() == 1 ? 0 : Protobuf.number(message, WatchResponse.WATCH_ID_FIELD_NUMBER);
+    if (id < 0) {
+      return; // rejected: the watch is never accepted, or its events count as missed
+    }
+    Watch watch = watches.get((int) id);
+    if (watch.nextRevision == 0) {
+      watch.nextRevision = Writes.revision(message) + 1;
+    }
+    if (!watch.accepted) {
+      watch.accepted = true;
+      if (watches.stream().allMatch(each -> each.accepted)) {
+        accepted.complete(null);
+      }
+    }
+    while (Protobuf.seek(message, EVENTS, message.writerIndex())) {
+      eventCount++;
+      event(watch, message);
+    }
+  }
+
+  private static void event(Watch watch, ByteBuf message) {
+    int end = Protobuf.endOfField(message);
+    boolean deletion = false;
+    int change = -1;
+    while (message.readerIndex() < end) {
+      int tag = (int) Protobuf.readVarint(message);
+      if (tag == EVENT_TYPE) {
+        deletion = Protobuf.readVarint(message) != 0;
+      } else if (tag == EVENT_KEY_VALUE) {
+        change = keyValue(watch, message, deletion);
+      } else {
+        Protobuf.skip(message, tag);
+      }
+    }
+    @Nullable Observer observer = watch.observer;
+    if (observer != null && deletion) {
+      observer.deleted(change);
+    } else if (observer != null && change >= 0 && !watch.seen.get(change)) {
+      watch.seen.set(change);
+      observer.changed(change);
+    }
+  }
+
+  /**
+   * Parses a key-value pair. Returns the change number in its value or, for a delete, the number in
+   * its key; -1 if there is none.
+   */
+  private static int keyValue(Watch watch, ByteBuf message, boolean deleted) {
+    int end = Protobuf.endOfField(message);
+    int change = -1;
+    while (message.readerIndex() < end) {
+      int tag = (int) Protobuf.readVarint(message);
+      if (tag == MOD_REVISION) {
+        watch.nextRevision = Protobuf.readVarint(message) + 1;
+      } else if (watch.observer != null && tag == (deleted ? KEY : VALUE)) {
+        int valueEnd = Protobuf.endOfField(message);
+        message.skipBytes(deleted ? watch.from.size() : watch.observer.numberOffset());
+        change = number(message, Math.min(valueEnd, message.readerIndex() + MAX_NUMBER_DIGITS));
+        message.readerIndex(valueEnd);
+      } else {
+        Protobuf.skip(message, tag);
+      }
+    }
+    return change;
+  }
+
+  private static int number(ByteBuf message, int end) {
+    int number = message.readerIndex() < end ? 0 : -1;
+    while (message.readerIndex() < end && message.getByte(message.readerIndex()) != '-') {
+      number = 10 * number + message.readByte() - '0';
+    }
+    return number;
+  }
+
+  @Override
+  public void end(int status, String reason) {
+    link.retry(this::start);
+  }
+}

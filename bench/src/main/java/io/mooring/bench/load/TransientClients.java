@@ -1,0 +1,105 @@
+package io.mooring.bench.load;
+
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.support.Waits;
+import io.netty.channel.EventLoop;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+
+/**
+ * Short-lived clients. Each opens its own connection, watches a few services of a {@link
+ * RegistryClients}, and disconnects. They run on one event loop; the public methods may be called
+ * from any thread.
+ */
+public final class TransientClients implements AutoCloseable {
+  /** Number of services that each client watches. */
+  public static final int SERVICES = 5;
+
+  private final GrpcConnector connector;
+  private final EventLoop loop;
+  private final List<Endpoint> members;
+  private final RegistryShape shape;
+  private final int concurrency;
+  private final Set<ClientChannel> running = new HashSet<>();
+  private boolean closed;
+
+  public TransientClients(
+      GrpcConnector connector, List<Endpoint> members, RegistryShape shape, int concurrency) {
+    this.connector = connector;
+    this.loop = connector.nextLoop();
+    this.members = members;
+    this.shape = shape;
+    this.concurrency = concurrency;
+  }
+
+  /**
+   * Runs clients that already have a token, and only connect and watch.
+   *
+   * @param more whether to run the client with a given number
+   * @return the number of clients that ran
+   */
+  public CompletableFuture<Integer> connect(IntPredicate more) {
+    return run(more, this::watch);
+  }
+
+  /** Like {@link #connect}, but each client first authenticates and lists its services. */
+  public CompletableFuture<Integer> start(IntPredicate more) {
+    return run(
+        more,
+        (link, prefixes) ->
+            connector
+                .logIn(
+                    Objects.requireNonNull(link.nextConnection(), "the member closed a connection"))
+                .thenCompose(in -> Waits.all(prefixes.stream().map(link::list).toList()))
+                .thenCompose(listed -> watch(link, prefixes)));
+  }
+
+  private CompletableFuture<Integer> run(
+      IntPredicate more, BiFunction<ClientChannel, List<String>, CompletableFuture<Void>> job) {
+    ConcurrentSteps lanes =
+        new ConcurrentSteps(
+            number -> !closed && more.test(number),
+            number -> {
+              ClientChannel link = new ClientChannel(connector, loop, members, number);
+              running.add(link);
+              return link.connect()
+                  .thenCompose(open -> job.apply(link, prefixes(number)))
+                  .whenCompleteAsync(
+                      (done, failure) -> {
+                        running.remove(link);
+                        link.close();
+                      },
+                      loop);
+            });
+    return lanes.start(concurrency, loop).thenApply(end -> lanes.started());
+  }
+
+  private List<String> prefixes(int program) {
+    return IntStream.range(program * SERVICES, (program + 1) * SERVICES)
+        .mapToObj(service -> shape.prefix(service % shape.services()))
+        .toList();
+  }
+
+  private CompletableFuture<Void> watch(ClientChannel link, List<String> prefixes) {
+    ResumingWatcher watcher = new ResumingWatcher(link, prefixes.get(0), null);
+    prefixes.stream().skip(1).forEach(prefix -> watcher.add(prefix, null));
+    return ResumingWatcher.startAll(List.of(watcher), Runnable::run, 0);
+  }
+
+  /** Closes the clients that are still running. Their futures never complete. */
+  @Override
+  public void close() {
+    loop.execute(
+        () -> {
+          closed = true;
+          running.forEach(ClientChannel::close);
+        });
+  }
+}

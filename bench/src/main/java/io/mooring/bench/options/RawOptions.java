@@ -1,0 +1,151 @@
+package io.mooring.bench.options;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+
+/**
+ * The options of a command line, as unparsed strings. One option may apply to several workloads,
+ * each with its own default, so every object that declares options is populated separately.
+ */
+public final class RawOptions {
+
+  /**
+   * Options that accept a list of values, to produce a growth curve. Only one may do so in a run.
+   */
+  public static final List<String> GROWING =
+      List.of(
+          "--keys",
+          "--value-size",
+          "--versions",
+          "--leases",
+          "--watchers",
+          "--instances",
+          "--clients",
+          "--members");
+
+  private final Map<String, List<String>> texts;
+  private final HostApplication program;
+  private final Converters converters;
+  private final Map<String, Object> converted = new HashMap<>();
+
+  /**
+   * Wraps the given options.
+   *
+   * @param texts the values given for each option, keyed by its name including the dashes
+   */
+  public RawOptions(Map<String, List<String>> texts, HostApplication program) {
+    texts.forEach(
+        (name, values) -> {
+          if (values.contains("")) {
+            throw new IllegalArgumentException(name + " requires a value");
+          }
+        });
+    this.texts = texts;
+    this.program = program;
+    this.converters = new Converters(program);
+  }
+
+  /** Returns a copy with default values added for the options that were not given. */
+  public RawOptions withDefaults(Map<String, String> defaults) {
+    Map<String, List<String>> all = new LinkedHashMap<>(texts);
+    defaults.forEach((name, text) -> all.putIfAbsent(name, List.of(text)));
+    return new RawOptions(all, program);
+  }
+
+  /** Returns the names of the options that were given. */
+  public Set<String> names() {
+    return texts.keySet();
+  }
+
+  /** Returns the options that an object declares with picocli annotations. */
+  public List<OptionSpec> declaredBy(Object annotated) {
+    return model(annotated).options();
+  }
+
+  /**
+   * Sets the option fields that an object declares.
+   *
+   * @throws IllegalArgumentException if a value is invalid; the message names the option and says
+   *     what is allowed
+   */
+  public void applyTo(Object annotated) {
+    CommandLine parser = new CommandLine(model(annotated));
+    parser.setExpandAtFiles(false).setAllowOptionsAsOptionParameters(true);
+    List<String> words = new ArrayList<>();
+    for (OptionSpec option : parser.getCommandSpec().options()) {
+      String name = option.longestName();
+      texts.getOrDefault(name, List.of()).forEach(text -> words.add(name + "=" + text));
+    }
+    words.removeIf(word -> word.matches("--rate=[+-]?0+")); // 0 means the default
+    try {
+      for (OptionSpec option : parser.parseArgs(words.toArray(String[]::new)).matchedOptions()) {
+        converted.put(option.longestName(), option.getValue());
+      }
+    } catch (ParameterException e) {
+      throw new IllegalArgumentException(
+          e.getArgSpec() instanceof OptionSpec option && e.getCause() != null
+              ? option.longestName() + ": " + e.getCause().getMessage()
+              : e.getMessage(),
+          e);
+    }
+  }
+
+  private CommandSpec model(Object annotated) {
+    CommandSpec model = CommandSpec.create();
+    for (OptionSpec option : CommandSpec.forAnnotatedObject(annotated).options()) {
+      model.addOption(converters.typed(option));
+    }
+    return model;
+  }
+
+  /** Returns the option that has several values, or null. */
+  public @Nullable String growing() {
+    List<String> lists = GROWING.stream().filter(name -> values(name).size() > 1).toList();
+    if (lists.size() > 1) {
+      throw new IllegalArgumentException(
+          "only one option can have multiple values, but got " + String.join(" and ", lists));
+    }
+    return lists.isEmpty() ? null : lists.get(0);
+  }
+
+  /**
+   * Returns one set of options per value of the {@link #growing} option, or just this set if there
+   * is no such option.
+   */
+  public List<RawOptions> steps() {
+    @Nullable String name = growing();
+    if (name == null) {
+      return List.of(this);
+    }
+    List<RawOptions> steps = new ArrayList<>();
+    for (String value : values(name)) {
+      if (value.matches("0[0-9]+")) {
+        throw new IllegalArgumentException(
+            name + ": commas separate multiple values; use 10000 instead of 10,000");
+      }
+      Map<String, List<String>> ofStep = new LinkedHashMap<>(texts);
+      ofStep.put(name, List.of(value));
+      steps.add(new RawOptions(ofStep, program));
+    }
+    return steps;
+  }
+
+  /** Returns the value of one of the {@link #GROWING} options, once it has been applied. */
+  public int number(String name) {
+    return (Integer) Objects.requireNonNull(converted.get(name), name);
+  }
+
+  private List<String> values(String name) {
+    return List.of(String.join(",", texts.getOrDefault(name, List.of())).split(",", -1));
+  }
+}

@@ -1,0 +1,170 @@
+package io.mooring.bench.report;
+
+import io.mooring.api.error.Secrets;
+import io.mooring.bench.support.Text;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The recommendation that follows from a run's results.
+ *
+ * @param choice the engine whose configuration is shown; the baseline unless {@code decided}
+ * @param decided whether the run has chosen an engine
+ */
+public record Recommendation(Candidate choice, boolean decided, String text) {
+
+  /** An engine must sustain this multiple of the user's request rate. */
+  private static final int HEADROOM = 2;
+
+  /**
+   * A target that is a Mooring storage engine.
+   *
+   * @param settings its {@code --engine-option} values, by name
+   * @param isCurrent whether the user's members run it, as far as the benchmark knows
+   */
+  public record Candidate(
+      String name, String engine, Map<String, String> settings, boolean isCurrent) {}
+
+  /** Returns advice without a recommendation, for a run with no reliable result. */
+  static Recommendation none(Candidate baseline, List<ReliabilityIssue> doubts) {
+    return new Recommendation(
+        baseline, false, "No recommendation from this run: " + causes(doubts));
+  }
+
+  /**
+   * Appends a note on the criteria that the advice leaves out because their results are unreliable.
+   */
+  Recommendation withCaveats(List<CriterionResult> results, ReliabilityIssues doubts) {
+    List<String> subjects =
+        results.stream()
+            .filter(it -> !doubts.isReliable(it))
+            .map(it -> it.withWorkload(it.criterion().name().toLowerCase(Locale.ROOT)))
+            .toList();
+    if (subjects.isEmpty()) {
+      return this;
+    }
+    String gap =
+        "No recommendation on "
+            + Text.join(subjects, "or")
+            + ": "
+            + causes(doubts.affecting(results));
+    return new Recommendation(choice, decided, text + " " + gap);
+  }
+
+  private static String causes(List<ReliabilityIssue> doubts) {
+    return Text.join(doubts.stream().map(doubt -> doubt.cause).toList(), "and") + ".";
+  }
+
+  /**
+   * Makes a recommendation from the reliable results.
+   *
+   * @param measured the candidates that could hold the store
+   * @param heapMib the heap that the {@code memory} engine needs for the data
+   */
+  static Recommendation of(
+      List<CriterionResult> results, List<Candidate> measured, Candidate baseline, long heapMib) {
+    List<Metric> rates =
+        results.stream()
+            .map(CriterionResult::metric)
+            .filter(metric -> metric.requiredRate > 0)
+            .toList();
+    List<Candidate> able =
+        measured.stream()
+            .filter(it -> rates.stream().allMatch(rate -> sustainsRate(it, rate)))
+            .toList();
+    String demand =
+        rates.isEmpty()
+            ? ""
+            : "sustain twice your rate of " + Unit.PER_SECOND.format(rates.get(0).requiredRate);
+    Recommendation advice;
+    if (!rates.isEmpty() && !able.isEmpty()) {
+      advice = cheapest(results, able, baseline, demand);
+    } else if (measured.contains(baseline)) {
+      advice = new Recommendation(baseline, false, describeWhenToSwitch(results, baseline));
+    } else {
+      advice = cheapest(results, measured, baseline, "hold this store");
+    }
+    String tooSlow =
+        able.isEmpty() ? "No engine was shown to " + demand + " on this machine. " : "";
+    boolean onHeap = advice.choice.engine.equals("memory") || advice.text.contains("(memory");
+    String heap = onHeap ? " The memory engine needs -Xmx" + heapMib + "m for this data." : "";
+    return new Recommendation(advice.choice, advice.decided, tooSlow + advice.text + heap);
+  }
+
+  private static boolean sustainsRate(Candidate candidate, Metric rate) {
+    List<Double> rounds = rate.values(candidate.name);
+    List<Double> needed = Collections.nCopies(rounds.size(), HEADROOM * rate.requiredRate);
+    return Ratio.of(rounds, needed, Criterion.SPEED).isSignificant();
+  }
+
+  /** Chooses the cheapest engine. RAM costs more than disk, so disk usage is only a tiebreaker. */
+  private static Recommendation cheapest(
+      List<CriterionResult> results, List<Candidate> able, Candidate baseline, String ability) {
+    List<Candidate> left = able;
+    for (CriterionResult size : results.stream().filter(it -> it.criterion().isSize()).toList()) {
+      List<Candidate> rivals = left;
+      left =
+          rivals.stream()
+              .filter(it -> rivals.stream().noneMatch(rival -> size.prefers(rival.name, it.name)))
+              .toList();
+    }
+    Candidate choice = left.contains(baseline) ? baseline : left.get(0);
+    String reason =
+        able.size() == 1
+            ? ": it is the only one shown to %s."
+            : ": among the engines that %s, none is significantly cheaper in RAM or, as a"
+                + " tiebreaker, in disk space.";
+    return new Recommendation(choice, true, choose(choice) + reason.formatted(ability));
+  }
+
+  private static String describeWhenToSwitch(List<CriterionResult> results, Candidate baseline) {
+    List<String> reasons = new ArrayList<>();
+    for (CriterionResult result : results) {
+      if (result.prefers(result.best(), baseline.name)) {
+        String lead = result.leadOver(baseline.name).text();
+        String wish = result.withWorkload(result.criterion().benefit);
+        reasons.add("%s (%s, %s)".formatted(wish, result.best(), lead));
+      }
+    }
+    return reasons.isEmpty()
+        ? choose(baseline) + ": this run shows no reason to switch."
+        : choose(baseline) + ", unless you need " + Text.join(reasons, "or") + ".";
+  }
+
+  private static String choose(Candidate choice) {
+    return (choice.isCurrent ? "Keep" : "Switch to") + " " + choice.name;
+  }
+
+  /**
+   * Returns the text that introduces the {@link #setting}. It includes instructions only if the
+   * advice is to switch engines.
+   */
+  String steps() {
+    return decided && !choice.isCurrent
+        ? "To switch, add this to each member's configuration file and restart the members one at a"
+            + " time. Each converts its data at startup; wait for its /readyz check to pass"
+            + " before continuing."
+        : "Configuration for " + (decided ? "this engine:" : "the baseline:");
+  }
+
+  /** Returns the lines for a member's configuration file. */
+  String setting() {
+    StringBuilder yaml = new StringBuilder("storage-engine: " + choice.engine + "\n");
+    if (!choice.settings.isEmpty()) {
+      yaml.append("engine-option:\n");
+      new TreeMap<>(choice.settings)
+          .forEach(
+              (name, value) ->
+                  yaml.append(
+                      "  %s.%s\n"
+                          .formatted(
+                              choice.engine,
+                              Secrets.hide(name + "=" + value).replaceFirst("=", ": "))));
+    }
+    return yaml.toString();
+  }
+}

@@ -1,0 +1,48 @@
+package io.mooring.bench.report;
+
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The problems found in a run. Each makes only those results unreliable that it could overturn.
+ *
+ * @param warmingUp the targets that caused {@link ReliabilityIssue#WARMING_UP}
+ */
+public record ReliabilityIssues(Set<ReliabilityIssue> all, Set<String> warmingUp) {
+
+  /** The largest factor by which an engine may still gain on another that had the same warm-up. */
+  private static final double MAX_GAIN = 2;
+
+  boolean isReliable(CriterionResult result) {
+    return affecting(List.of(result)).isEmpty();
+  }
+
+  /** Returns the problems that make any of these results unreliable. */
+  List<ReliabilityIssue> affecting(List<CriterionResult> results) {
+    return all.stream()
+        .filter(doubt -> results.stream().anyMatch(result -> invalidates(doubt, result)))
+        .sorted()
+        .toList();
+  }
+
+  private boolean invalidates(ReliabilityIssue doubt, CriterionResult result) {
+    boolean timed = !result.criterion().isSize();
+    return switch (doubt) {
+      case LOST_CANDIDATE, INTERRUPTED -> true;
+      case ONE_ROUND, BUSY_MACHINE -> timed;
+      case SMALL_STORE -> result.criterion() == Criterion.DISK;
+      case QUICK_RUN -> result.criterion() == Criterion.MEMORY;
+      case WARMING_UP -> timed && couldBeOvertaken(result);
+    };
+  }
+
+  /**
+   * Whether an engine that is still warming up could overtake the best one. More warm-up would only
+   * extend the best engine's lead, and an engine that is far behind cannot catch up.
+   */
+  private boolean couldBeOvertaken(CriterionResult result) {
+    return result.ranking().stream()
+        .skip(1)
+        .anyMatch(engine -> warmingUp.contains(engine) && result.leadOver(engine).low() < MAX_GAIN);
+  }
+}

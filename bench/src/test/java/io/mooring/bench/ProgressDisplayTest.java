@@ -1,0 +1,22 @@
+package io.mooring.bench;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import org.junit.jupiter.api.Test;
+
+class ProgressDisplayTest {
+
+  @Test
+  void eachStepIsALineWithTheElapsedTime() {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ProgressDisplay progress = new ProgressDisplay(new PrintStream(out, true, UTF_8));
+    progress.step("a");
+    progress.step("b");
+    progress.end();
+    progress.step("c");
+    assertThat(out.toString(UTF_8)).matches("(?s).*\\d:\\d\\d  a.*\\d:\\d\\d  b\\s*");
+  }
+}

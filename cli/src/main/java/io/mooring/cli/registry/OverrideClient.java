@@ -1,0 +1,58 @@
+package io.mooring.cli.registry;
+
+import io.mooring.catalogue.InstanceName;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.mooring.net.tls.ClientTls;
+import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one instance and changes its override key. All methods block. Each change returns the
+ * response that the catalog API documents for it.
+ */
+interface OverrideClient {
+
+  /**
+   * Returns an implementation that uses the catalog API, unless the API requires credentials and
+   * the command has only a client certificate. No HTTP API authenticates users by certificate,
+   * because all clients of a proxy would get the proxy's identity.
+   *
+   * @param timeout the timeout for each catalog API call
+   */
+  static OverrideClient of(
+      RemoteCluster cluster, InstanceName name, Instant now, Duration timeout) {
+    ClientTls tls = cluster.tls();
+    String user =
+        tls == null || cluster.authenticateRequest() != null ? null : tls.certificateUser();
+    return user != null && CatalogueHttp.requiresCredentials(cluster)
+        ? new KvOverrideClient(cluster, name, user, now)
+        : new HttpOverrideClient(cluster, name, timeout);
+  }
+
+  /** Returns the instance's status, such as {@code UP}, or null if it is not registered. */
+  @Nullable String status();
+
+  /** Returns whether a drain override remains for the instance, which is not registered. */
+  boolean hasOrphanedDrain();
+
+  /** Returns the IDs of all instances of the same service. */
+  List<String> instanceIds();
+
+  /** Returns the names of all services in the same namespace. */
+  List<String> serviceNames();
+
+  /**
+   * Drains the instance.
+   *
+   * @param by the operator's name, which is recorded only if authentication is disabled
+   */
+  JsonObject drain(String reason, String by);
+
+  JsonObject undrain();
+
+  /** Overrides the weight. 0 restores the registered weight. */
+  JsonObject weight(int weight);
+}

@@ -1,0 +1,573 @@
+package io.mooring.client;
+
+import io.mooring.client.MooringException.Reason;
+import io.mooring.client.ServiceInstance.Status;
+import io.mooring.client.internal.InstanceRecord;
+import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.client.internal.OverrideValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reconciles an instance's two keys, serving and standby, with the desired state of its {@link
+ * Registration}. Exactly one of the keys exists while the registration is open. Neither is ours
+ * after it is closed, or while a newer process owns the ID.
+ *
+ * <p>Each write is conditional on the mod revisions of both keys, and reads the keys if the
+ * condition fails. A write is therefore safe to retry after a lost response, and one that arrives
+ * late cannot overwrite anything newer. A put is also conditional on the override key, so it never
+ * undoes a drain. Only one write is in flight at a time, and changes made in the meantime go into
+ * the next one.
+ *
+ * <pre>
+ *   state     event                                                    next state
+ *   DUE       the registrar has a lease and capacity for a write       WRITING
+ *   WRITING   a change (*)                                             OUTDATED
+ *             the keys are as desired                                  SETTLED, or GONE if closed
+ *             the condition failed, and the keys are not as desired    DUE
+ *             an error                                                 PAUSED, or GONE (**)
+ *   OUTDATED  a response                                               DUE
+ *             an error                                                 PAUSED, or GONE (**)
+ *   PAUSED    the backoff elapses                                      DUE
+ *   SETTLED   a change (*), or the key is deleted or changes its lease DUE
+ *
+ *   (*)  to the registration, its override, or the client's lease
+ *   (**) the client is closed, or the registration is closed and was never stored
+ * </pre>
+ *
+ * <p>Confined to the {@link StepExecutor} of its {@link RegistrationManager}.
+ */
+final class InstancePublisher {
+
+  private static final System.Logger LOG = System.getLogger(InstancePublisher.class.getName());
+
+  private enum State {
+    DUE,
+    WRITING,
+    OUTDATED,
+    PAUSED,
+    SETTLED,
+    GONE
+  }
+
+  /**
+   * The state of a key according to the last response.
+   *
+   * @param ours whether the key is attached to one of this client's leases
+   * @param since see {@link RegistrationEpoch}
+   */
+  private record ObservedKey(long modRevision, long lease, boolean ours, long since) {
+    static final ObservedKey ABSENT = new ObservedKey(0, 0, false, 0);
+
+    /** Returns whether another process owns the key. A key without a lease has no owner. */
+    boolean isForeign() {
+      return lease != 0 && !ours;
+    }
+  }
+
+  /**
+   * A caller that is waiting for a write. {@code status} is non-null if the call changes only the
+   * status.
+   */
+  private record Caller(CompletableFuture<Void> future, @Nullable Status status) {}
+
+  /**
+   * One attempt to store {@code asked}. {@code value} is the record after applying the override.
+   */
+  private record PutAttempt(ServiceInstance asked, InstanceRecord value, Session session) {}
+
+  /** The reads that a write performs if its condition fails. */
+  private record Reads(Get serving, Get standby, Get control) {}
+
+  private final RegistrationManager registrar;
+  private final MooringClient client;
+  private final StepExecutor steps;
+  private final NamespaceKeys keys;
+
+  private State state = State.DUE;
+  private @Nullable Registration owner;
+
+  /** The future that delivers the {@link #owner} to the application. */
+  private CompletableFuture<Registration> ownerResult = new CompletableFuture<>();
+
+  private RegistrationEpoch epoch = new RegistrationEpoch();
+  private ServiceInstance desired;
+
+  /**
+   * Replaces {@link #desired} if that can never be stored: the last stored instance, with any later
+   * status change.
+   */
+  private ServiceInstance fallback;
+
+  private volatile ServiceInstance published;
+
+  /** The callers whose changes have not been sent yet, or were part of a write that failed. */
+  private List<Caller> waiting = new ArrayList<>();
+
+  private ObservedKey serving = ObservedKey.ABSENT;
+  private ObservedKey standby = ObservedKey.ABSENT;
+  private OverrideValue override = OverrideValue.NONE;
+  private long overrideRevision;
+
+  /**
+   * The health checks in our value as last read. The members write the check results into that
+   * value.
+   */
+  private List<InstanceRecord.Check> checkResults = List.of();
+
+  /** Whether we have logged that a health check is keeping the instance down. */
+  private boolean failedCheckLogged;
+
+  /** While {@link State#SETTLED}, watches the key of whichever process owns the ID. */
+  private StepExecutor.@Nullable StepWatch ownerKeyWatch;
+
+  /** The session of a put that got no response and may still be applied. */
+  private @Nullable Session latePut;
+
+  InstancePublisher(
+      RegistrationManager registrar,
+      MooringClient client,
+      StepExecutor steps,
+      ServiceInstance instance) {
+    this.registrar = registrar;
+    this.client = client;
+    this.steps = steps;
+    this.keys = client.namespace();
+    this.desired = instance;
+    this.fallback = instance;
+    this.published = instance;
+  }
+
+  String name() {
+    return desired.name();
+  }
+
+  String id() {
+    return desired.id();
+  }
+
+  ServiceInstance published() {
+    return published;
+  }
+
+  boolean isOwned() {
+    return owner != null;
+  }
+
+  /**
+   * Returns whether a second registration for this ID must be rejected. An owner whose future has
+   * failed or been canceled does not count, because the application learns of that a few steps
+   * before the owner is closed.
+   */
+  boolean isTaken() {
+    return isOwned() && !ownerResult.isCompletedExceptionally();
+  }
+
+  // Changes to the desired state.
+
+  void open(
+      Registration by,
+      CompletableFuture<Registration> result,
+      ServiceInstance instance,
+      CompletableFuture<Void> stored) {
+    owner = by;
+    ownerResult = result;
+    epoch = new RegistrationEpoch();
+    fallback = instance;
+    checkResults = List.of();
+    client.latePuts().forget(key(keys.serving()));
+    client.latePuts().forget(key(keys.standby()));
+    update(by, instance, stored);
+  }
+
+  void update(Registration by, ServiceInstance instance, CompletableFuture<Void> stored) {
+    if (checkOpen(by, stored)) {
+      desired = instance;
+      enqueueCaller(new Caller(stored, null));
+    }
+  }
+
+  void setStatus(Registration by, Status status, CompletableFuture<Void> stored) {
+    if (checkOpen(by, stored)) {
+      desired = withStatus(status, desired);
+      fallback = withStatus(status, fallback);
+      enqueueCaller(new Caller(stored, status));
+    }
+  }
+
+  void close(Registration by, CompletableFuture<Void> removed) {
+    if (by.equals(owner)) {
+      owner = null;
+    }
+    if (owner == null && state != State.GONE) {
+      enqueueCaller(new Caller(removed, null));
+    } else {
+      removed.complete(null);
+    }
+  }
+
+  private boolean checkOpen(Registration by, CompletableFuture<Void> stored) {
+    boolean open = by.equals(owner) && state != State.GONE;
+    if (!open) {
+      stored.completeExceptionally(
+          new MooringException(
+              Reason.CLOSED, "the registration of " + key(keys.serving()) + " is closed"));
+    }
+    return open;
+  }
+
+  private void enqueueCaller(Caller caller) {
+    waiting.removeIf(earlier -> earlier.future().isDone());
+    waiting.add(caller);
+    rewrite();
+  }
+
+  /** Schedules a write after a change. */
+  void rewrite() {
+    switch (state) {
+      case DUE, SETTLED -> becomeDue();
+      case WRITING -> state = State.OUTDATED;
+      case OUTDATED, PAUSED, GONE -> {}
+    }
+  }
+
+  private void becomeDue() {
+    if (ownerKeyWatch != null) {
+      ownerKeyWatch.close();
+      ownerKeyWatch = null;
+    }
+    state = State.DUE;
+    registrar.schedule(this);
+  }
+
+  /**
+   * Fails the waiting callers and logs why the instance cannot be written now. The desired state is
+   * kept for a retry.
+   */
+  void rejected(MooringException error) {
+    if (error.reason() != Reason.CLOSED && epoch.isEstablished()) {
+      registrar.warnRejected(key(keys.serving()), error);
+    }
+    takeWaiting().forEach(caller -> caller.future().completeExceptionally(error));
+  }
+
+  // Writes.
+
+  /** Starts storing the instance, unless a newer process owns its ID. */
+  void put(Session session) {
+    if (isSuperseded()) {
+      delete();
+      return;
+    }
+    for (ObservedKey key : List.of(serving, standby)) {
+      if (key.isForeign()) {
+        epoch.displace(key.lease(), key.since());
+      }
+    }
+    PutAttempt offer = offer(desired, session);
+    InstanceRecord value = offer.value();
+    Txn txn =
+        ifUnchanged(Compare.modRevision(key(keys.overrides())).isEqualTo(overrideRevision))
+            .then(
+                Put.of(key(keys.instances(value.isServing())), value.encode())
+                    .withLease(session.leaseId()));
+    if ((value.isServing() ? standby : serving).modRevision() != 0) {
+      txn = txn.then(Delete.key(key(keys.instances(!value.isServing()))));
+    }
+    send(txn, offer);
+  }
+
+  /** Starts deleting the keys that this client owns. */
+  void delete() {
+    Txn txn = ifUnchanged();
+    if (serving.ours()) {
+      txn = txn.then(Delete.key(key(keys.serving())));
+    }
+    if (standby.ours()) {
+      txn = txn.then(Delete.key(key(keys.standby())));
+    }
+    send(txn, null);
+  }
+
+  private PutAttempt offer(ServiceInstance asked, Session session) {
+    InstanceRecord own =
+        RegistryFormat.toRecord(asked, epoch.since()).copyCheckResults(checkResults);
+    return new PutAttempt(asked, own.toStoredForm(override), session);
+  }
+
+  private Txn ifUnchanged(Compare... more) {
+    List<Compare> all = new ArrayList<>(List.of(more));
+    all.add(Compare.modRevision(key(keys.serving())).isEqualTo(serving.modRevision()));
+    all.add(Compare.modRevision(key(keys.standby())).isEqualTo(standby.modRevision()));
+    return Txn.when(all.toArray(Compare[]::new));
+  }
+
+  /** Sends a put, or a delete if {@code offer} is null. */
+  private void send(Txn write, @Nullable PutAttempt offer) {
+    state = State.WRITING;
+    List<Caller> callers = takeWaiting();
+    RegistrationEpoch sender = epoch;
+    Reads reads =
+        new Reads(
+            Get.key(key(keys.serving())),
+            Get.key(key(keys.standby())),
+            Get.key(key(keys.overrides())));
+    Txn txn = write.otherwise(reads.serving(), reads.standby());
+    steps.then(
+        client.executeFailIfUnresponsive(offer == null ? txn : txn.otherwise(reads.control())),
+        done -> {
+          if (!done.succeeded()) {
+            serving = observeKey(done.result(reads.serving()).first());
+            standby = observeKey(done.result(reads.standby()).first());
+          }
+          boolean asWanted =
+              offer == null ? onDeleteResponse(done) : onPutResponse(done, reads, offer);
+          if (asWanted) {
+            if (offer != null) {
+              sender.establish();
+            }
+            callers.forEach(caller -> caller.future().complete(null));
+          } else {
+            waiting.addAll(0, callers);
+          }
+          if (asWanted && state == State.WRITING) {
+            settle(done.revision());
+          } else {
+            becomeDue();
+          }
+          registrar.onWriteFinished();
+        },
+        error -> failed(error, offer, callers));
+  }
+
+  /** Processes the response to a delete, and returns whether the keys are in the desired state. */
+  private boolean onDeleteResponse(TxnResult done) {
+    if (done.succeeded()) {
+      serving = serving.ours() ? ObservedKey.ABSENT : serving;
+      standby = standby.ours() ? ObservedKey.ABSENT : standby;
+    }
+    return !hasKey() && (owner == null || isSuperseded());
+  }
+
+  /** Processes the response to a put, and returns whether the keys are in the desired state. */
+  private boolean onPutResponse(TxnResult done, Reads reads, PutAttempt offer) {
+    InstanceRecord value = offer.value();
+    long lease = offer.session().leaseId();
+    if (done.succeeded()) {
+      ObservedKey written = new ObservedKey(done.revision(), lease, true, 0);
+      serving = value.isServing() ? written : ObservedKey.ABSENT;
+      standby = value.isServing() ? ObservedKey.ABSENT : written;
+    } else {
+      observeOverride(done.result(reads.control()).first());
+      // An earlier attempt, or a member applying the override, may already have written this value.
+      value = offer(offer.asked(), offer.session()).value();
+      Bytes json = Bytes.of(value.encode());
+      if ((value.isServing() ? standby : serving).modRevision() != 0
+          || done.result(value.isServing() ? reads.serving() : reads.standby())
+              .first()
+              .filter(key -> key.lease() == lease && key.value().equals(json))
+              .isEmpty()) {
+        return false;
+      }
+    }
+    published = RegistryFormat.toInstance(name(), id(), value);
+    logCheck(offer.asked(), value);
+    fallback = offer.asked();
+    for (Caller later : waiting) {
+      fallback = later.status() == null ? fallback : withStatus(later.status(), fallback);
+    }
+    return true;
+  }
+
+  /**
+   * Logs when a health check marks down an instance whose own status is up, and when the instance
+   * recovers. Both events move the instance to its other key, which causes this class to read the
+   * check result.
+   */
+  private void logCheck(ServiceInstance asked, InstanceRecord value) {
+    Optional<InstanceRecord.Check> failed =
+        value.checks().stream().filter(check -> check.status().equals("critical")).findFirst();
+    String instance = name() + "/" + id();
+    if (failed.isPresent() && asked.status() == Status.UP && !failedCheckLogged) {
+      failedCheckLogged = true;
+      StepExecutor.warn(
+          "Mooring marked %s as DOWN, so it gets no traffic. Its health check failed: %s"
+              .formatted(instance, failed.get().reason()));
+    } else if (failed.isEmpty() && failedCheckLogged) {
+      failedCheckLogged = false;
+      LOG.log(
+          System.Logger.Level.INFO,
+          "Mooring marked %s as %s: its health check has recovered"
+              .formatted(instance, value.status()));
+    }
+  }
+
+  private void failed(MooringException error, @Nullable PutAttempt offer, List<Caller> callers) {
+    boolean dropped =
+        offer != null
+            && error.reason() == Reason.INVALID_REQUEST
+            && dropUpdate(offer.asked(), callers, error);
+    waiting.addAll(0, callers);
+    if (offer != null && error.reason() == Reason.NOT_FOUND) {
+      registrar.onLeaseNotFound(offer.session());
+      resume();
+      return;
+    }
+    if (offer != null && error.reason() == Reason.OUTCOME_UNKNOWN) {
+      latePut = offer.session();
+    }
+    if (!StepExecutor.isTransient(error) && !dropped) {
+      rejected(error);
+      if (error.reason() == Reason.CLOSED || (owner == null && !mayHaveKey())) {
+        forget();
+        registrar.onWriteFinished();
+        return;
+      }
+    }
+    // The backoff keeps this write's slot in the registrar, which also throttles the other
+    // publications.
+    state = State.PAUSED;
+    steps.retry(this::resume);
+  }
+
+  /**
+   * Drops an update that is too large, but keeps the changes made before and after it. Returns
+   * whether the desired state now differs from the rejected one.
+   */
+  private boolean dropUpdate(ServiceInstance asked, List<Caller> callers, MooringException error) {
+    if (withStatus(asked.status(), desired).equals(asked)) {
+      desired = fallback;
+    }
+    for (Caller caller : callers) {
+      if (caller.status() == null) {
+        caller.future().completeExceptionally(error);
+      }
+    }
+    return !asked.equals(desired);
+  }
+
+  private void resume() {
+    becomeDue();
+    registrar.onWriteFinished();
+  }
+
+  private void settle(long revision) {
+    if (owner == null) {
+      forget();
+      return;
+    }
+    state = State.SETTLED;
+    if (!hasKey() && epoch.yieldId()) {
+      StepExecutor.warn(
+          "a newer process has registered "
+              + key(keys.serving())
+              + "; waiting for it to deregister");
+    }
+    boolean onStandby = hasKey() ? standby.ours() : belongsToNewerProcess(standby);
+    long lease = (onStandby ? standby : serving).lease();
+    ownerKeyWatch =
+        steps.watch(
+            client,
+            Watch.key(key(keys.instances(!onStandby))).fromRevision(revision + 1),
+            update -> {
+              if (update.events().stream()
+                  .anyMatch(
+                      it ->
+                          it.type() == WatchEvent.Type.DELETE || it.keyValue().lease() != lease)) {
+                recheckKeys();
+              }
+            },
+            error -> {
+              if (error.reason() != Reason.CLOSED) {
+                steps.retry(this::recheckKeys);
+              }
+            });
+  }
+
+  /**
+   * Schedules a write that stores the instance if neither key exists, and otherwise reads their
+   * contents.
+   */
+  private void recheckKeys() {
+    if (state == State.SETTLED) {
+      serving = ObservedKey.ABSENT;
+      standby = ObservedKey.ABSENT;
+      becomeDue();
+    }
+  }
+
+  private void forget() {
+    state = State.GONE;
+    registrar.remove(this);
+    if (latePut != null) {
+      client.latePuts().deleteIfRecreated(key(keys.serving()), latePut);
+      client.latePuts().deleteIfRecreated(key(keys.standby()), latePut);
+    }
+  }
+
+  // The observed state of the store.
+
+  private boolean hasKey() {
+    return serving.ours() || standby.ours();
+  }
+
+  private boolean mayHaveKey() {
+    return hasKey() || epoch.isEstablished() || latePut != null;
+  }
+
+  private boolean isSuperseded() {
+    return belongsToNewerProcess(serving) || belongsToNewerProcess(standby);
+  }
+
+  private boolean belongsToNewerProcess(ObservedKey key) {
+    return key.isForeign() && epoch.yieldsTo(key.lease(), key.since());
+  }
+
+  private ObservedKey observeKey(Optional<KeyValue> found) {
+    if (desired.healthCheck().isPresent()) {
+      found
+          .filter(key -> registrar.ownsLease(key.lease()))
+          .ifPresent(key -> checkResults = RegistryFormat.fieldsOf(key).checks());
+    }
+    return found
+        .map(
+            key ->
+                new ObservedKey(
+                    key.modRevision(),
+                    key.lease(),
+                    registrar.ownsLease(key.lease()),
+                    RegistryFormat.fieldsOf(key).since()))
+        .orElse(ObservedKey.ABSENT);
+  }
+
+  private void observeOverride(Optional<KeyValue> found) {
+    long revision = found.map(KeyValue::modRevision).orElse(0L);
+    try {
+      override =
+          found.map(key -> OverrideValue.parse(key.value().toString())).orElse(OverrideValue.NONE);
+    } catch (IllegalArgumentException e) {
+      override = OverrideValue.NONE;
+      if (revision != overrideRevision) {
+        StepExecutor.warn("ignoring invalid override " + key(keys.overrides()), e);
+      }
+    }
+    overrideRevision = revision;
+  }
+
+  private List<Caller> takeWaiting() {
+    List<Caller> taken = waiting;
+    waiting = new ArrayList<>();
+    return taken;
+  }
+
+  private String key(String directory) {
+    return RegistryFormat.key(directory, desired);
+  }
+
+  private static ServiceInstance withStatus(Status status, ServiceInstance instance) {
+    return instance.toBuilder().status(status).build();
+  }
+}

@@ -1,0 +1,344 @@
+package io.mooring.client;
+
+import io.mooring.client.MooringException.Reason;
+import io.mooring.client.internal.LeaseKeeper;
+import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.client.internal.RegistrationObserver;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps one client's registrations in the store. It owns what they share: the lease, one override
+ * watch per service, and the queue of {@link InstancePublisher}s that are due to be written.
+ *
+ * <p>It does not use the client's shared lease, because that is revoked as soon as it is considered
+ * lost. After an outage the cluster still has the lease, and revoking it would remove every
+ * instance just as the consumers reconnect. Instead, the keys move to a new lease, and the old one
+ * expires with no keys attached.
+ *
+ * <p>All fields are confined to {@link #steps}.
+ */
+final class RegistrationManager {
+
+  /**
+   * Limits concurrent writes, so that re-registering thousands of instances does not crowd out the
+   * application's calls.
+   */
+  private static final int MAX_WRITES = 64;
+
+  /**
+   * How many recent leases count as ours. A key stays on an older lease only if all writes since
+   * have failed.
+   */
+  private static final int REMEMBERED_LEASES = 16;
+
+  private final MooringClient client;
+  private final LeaseKeeper keeper;
+  private final long ttlSeconds;
+  private final StepExecutor steps;
+  private final Map<String, Service> services = new HashMap<>();
+  private final Set<InstancePublisher> due = new LinkedHashSet<>();
+  private final Deque<Long> leases = new ArrayDeque<>();
+
+  private @Nullable Session session;
+  private boolean opening;
+  private int writes;
+  private boolean closed;
+  private long nextWarningNs = System.nanoTime();
+
+  RegistrationManager(MooringClient client, LeaseKeeper keeper, long ttlSeconds) {
+    this.client = client;
+    this.keeper = keeper;
+    this.ttlSeconds = ttlSeconds;
+    this.steps = new StepExecutor(client.transport());
+  }
+
+  CompletableFuture<Registration> register(ServiceInstance instance) {
+    CompletableFuture<Registration> made = new CompletableFuture<>();
+    CompletableFuture<Void> stored = new CompletableFuture<>();
+    Runnable withdraw = () -> steps.then(made, RegistrationManager::withdraw, error -> {});
+    CompletableFuture<Registration> result =
+        steps.handOver(stored.thenCompose(done -> made), withdraw);
+    steps.run(
+        () -> {
+          if (closed) {
+            stored.completeExceptionally(
+                new MooringException(Reason.CLOSED, "the client is closed"));
+            return;
+          }
+          Service service = services.computeIfAbsent(instance.name(), Service::new);
+          InstancePublisher publication =
+              service.publications.computeIfAbsent(
+                  instance.id(), id -> new InstancePublisher(this, client, steps, instance));
+          if (publication.isTaken()) {
+            stored.completeExceptionally(
+                new MooringException(
+                    Reason.ALREADY_EXISTS,
+                    "this client has already registered " + instance.name() + "/" + instance.id()));
+            return;
+          }
+          Registration registration = new Registration(this, publication, instance);
+          for (RegistrationObserver observer : RegistrationObserver.ALL) {
+            observer.opened(
+                registration,
+                client.transport().initialEndpoints(),
+                registration::closeAsync,
+                registration.ended());
+          }
+          made.complete(registration);
+          publication.open(registration, result, instance, stored);
+          steps.then(stored, done -> {}, error -> withdraw.run());
+          failOnTimeout(stored, Reason.UNAVAILABLE, "the registration of " + instance.name());
+        });
+    return result;
+  }
+
+  private static void withdraw(Registration unwanted) {
+    var unused = unwanted.closeAsync();
+  }
+
+  /** Runs a change to a publication as a step. The change must complete the future passed to it. */
+  CompletableFuture<Void> change(Consumer<CompletableFuture<Void>> change) {
+    CompletableFuture<Void> stored = new CompletableFuture<>();
+    steps.run(() -> change.accept(stored));
+    failOnTimeout(stored, Reason.OUTCOME_UNKNOWN, "the registration update");
+    return client
+        .transport()
+        .publish(
+            stored.exceptionallyCompose(e -> CompletableFuture.failedFuture(asOutcomeUnknown(e))));
+  }
+
+  /**
+   * Reports a rejected change as {@code OUTCOME_UNKNOWN}, because the change will be retried and no
+   * other {@link Reason} tells the caller that a write may still be applied.
+   */
+  private static Throwable asOutcomeUnknown(Throwable error) {
+    if (!(error instanceof MooringException rejection)) {
+      return error;
+    }
+    return switch (rejection.reason()) {
+      case CLOSED, INVALID_REQUEST, OUTCOME_UNKNOWN -> rejection;
+      default ->
+          new MooringException(
+              Reason.OUTCOME_UNKNOWN,
+              "the registration update has not been stored yet and will be retried: "
+                  + rejection.getMessage(),
+              rejection);
+    };
+  }
+
+  CompletableFuture<Void> deregister(Registration owner, InstancePublisher publication) {
+    CompletableFuture<Void> removed = new CompletableFuture<>();
+    steps.run(() -> publication.close(owner, removed));
+    steps.after(client.transport().timeout().toNanos(), removed, () -> removed.complete(null));
+    return client.transport().publish(removed.exceptionally(error -> null));
+  }
+
+  CompletableFuture<Void> endedWith(CompletableFuture<Void> closed) {
+    return client.transport().endedWith(closed);
+  }
+
+  private void failOnTimeout(CompletableFuture<Void> stored, Reason reason, String what) {
+    steps.after(
+        client.transport().timeout().toNanos(),
+        stored,
+        () ->
+            stored.completeExceptionally(
+                new MooringException(reason, "timed out waiting for a member to confirm " + what)));
+  }
+
+  /** Queues a publication for a write. */
+  void schedule(InstancePublisher publication) {
+    due.add(publication);
+    startDueWrites();
+  }
+
+  void onWriteFinished() {
+    writes--;
+    startDueWrites();
+  }
+
+  /** Forgets a publication whose keys are gone. */
+  void remove(InstancePublisher publication) {
+    due.remove(publication);
+    Service service = services.get(publication.name());
+    if (service != null
+        && service.publications.remove(publication.id(), publication)
+        && service.publications.isEmpty()) {
+      services.remove(publication.name());
+      service.overrideWatch.close();
+    }
+  }
+
+  /**
+   * Logs at most once per minute, because a single cause affects every instance on every attempt.
+   */
+  void warnRejected(String key, MooringException error) {
+    long nowNs = System.nanoTime();
+    if (nowNs - nextWarningNs >= 0) {
+      nextWarningNs = nowNs + TimeUnit.MINUTES.toNanos(1);
+      StepExecutor.warn("cannot write " + key + "; retrying", error);
+    }
+  }
+
+  boolean ownsLease(long leaseId) {
+    return leases.contains(leaseId);
+  }
+
+  private void startDueWrites() {
+    while (writes < MAX_WRITES && !due.isEmpty()) {
+      Iterator<InstancePublisher> next = due.iterator();
+      InstancePublisher publication = next.next();
+      next.remove();
+      if (closed) {
+        publication.rejected(new MooringException(Reason.CLOSED, "the client is closed"));
+      } else if (start(publication)) {
+        writes++;
+      }
+    }
+  }
+
+  /**
+   * Starts a write and returns true, unless the lease or the override watch is not ready yet. In
+   * that case the write is rescheduled when they become ready.
+   */
+  private boolean start(InstancePublisher publication) {
+    if (!publication.isOwned()) {
+      publication.delete();
+      return true;
+    }
+    if (session == null) {
+      open();
+      return false;
+    }
+    Service service = services.get(publication.name());
+    if (service == null || !service.listed) {
+      return false;
+    }
+    publication.put(session);
+    return true;
+  }
+
+  private void open() {
+    if (opening) {
+      return;
+    }
+    opening = true;
+    steps.then(
+        keeper.open(ttlSeconds).thenApply(lease -> new Session(lease.expiringWhenLost())),
+        opened -> {
+          opening = false;
+          session = opened;
+          leases.addFirst(opened.leaseId());
+          if (leases.size() > REMEMBERED_LEASES) {
+            leases.removeLast();
+          }
+          steps.then(opened.ended(), state -> sessionEnded(opened, state), error -> {});
+          all().forEach(InstancePublisher::rewrite);
+        },
+        error -> {
+          closed |= error.reason() == Reason.CLOSED;
+          if (!StepExecutor.isTransient(error)) {
+            all().forEach(publication -> publication.rejected(error));
+          }
+          if (!closed) {
+            steps.retry(
+                () -> {
+                  opening = false;
+                  if (!services.isEmpty()) {
+                    open();
+                  }
+                });
+          }
+        });
+  }
+
+  private void sessionEnded(Session ended, Session.State state) {
+    if (!ended.equals(session)) {
+      return;
+    }
+    closed |= state == Session.State.CLOSED;
+    session = null;
+    if (closed) {
+      all().forEach(InstancePublisher::rewrite); // fails the waiting callers
+    } else if (!services.isEmpty()) {
+      open(); // every instance is rewritten on the new lease
+    }
+  }
+
+  /** Handles a put that found the lease missing before the next renewal could. */
+  void onLeaseNotFound(Session gone) {
+    gone.markLost();
+    sessionEnded(gone, Session.State.LOST);
+  }
+
+  private List<InstancePublisher> all() {
+    return services.values().stream().flatMap(it -> it.publications.values().stream()).toList();
+  }
+
+  /** This client's instances of one service, and the watch on their overrides. */
+  private final class Service {
+    final String name;
+    final Map<String, InstancePublisher> publications = new HashMap<>(2);
+    StepExecutor.StepWatch overrideWatch;
+    boolean listed;
+
+    Service(String name) {
+      this.name = name;
+      this.overrideWatch = watch();
+    }
+
+    private StepExecutor.StepWatch watch() {
+      Watch all =
+          Watch.prefix(NamespaceKeys.prefix(client.namespace().overrides(), name)).withListing();
+      return steps.watch(client, all, this::changed, this::failed);
+    }
+
+    private void changed(WatchUpdate update) {
+      int prefixLength = NamespaceKeys.prefix(client.namespace().overrides(), name).length();
+      for (WatchEvent event : update.events()) {
+        String id = event.key().toString().substring(prefixLength);
+        InstancePublisher publication = publications.get(id);
+        if (listed && publication != null) {
+          publication.rewrite();
+        }
+      }
+      if (!listed) {
+        listed = true;
+        List.copyOf(publications.values()).forEach(InstancePublisher::rewrite);
+      }
+    }
+
+    private void failed(MooringException error) {
+      listed = false;
+      closed |= error.reason() == Reason.CLOSED;
+      MooringException explained =
+          new MooringException(
+              error.reason(),
+              "cannot watch "
+                  + NamespaceKeys.prefix(client.namespace().overrides(), name)
+                  + ": "
+                  + error.getMessage(),
+              error);
+      List.copyOf(publications.values()).forEach(publication -> publication.rejected(explained));
+      if (!closed) {
+        steps.retry(
+            () -> {
+              if (equals(services.get(name))) {
+                overrideWatch = watch();
+              }
+            });
+      }
+    }
+  }
+}

@@ -1,0 +1,471 @@
+package io.mooring.client.internal;
+
+import io.mooring.api.etcdserverpb.MemberListResponse;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the known members and the single connection that all calls use. Confined to the event
+ * loop.
+ *
+ * <p>A member that fails is backed off while the others are tried. A member that is slow to connect
+ * does not delay the attempt on the next one. A connection that is only suspected of failure stays
+ * in use until another one is open.
+ *
+ * <p>The client never leaves a healthy member, because switching can always have visible effects: a
+ * watch may resume behind a compaction, and a serializable read may go backward. Instead, each
+ * failover tries the members in a new random order, so clients that fail over together spread out.
+ *
+ * <p>The client stays with the cluster that it first reached. An endpoint may lead to a different
+ * cluster by mistake, but also after a restore, which changes the cluster ID. The two cases differ
+ * only in whether the original cluster still exists. A configured endpoint of a different cluster
+ * is therefore accepted only when every known member is {@linkplain Member#isGone gone}.
+ */
+final class ConnectionManager {
+
+  private static final System.Logger LOG = System.getLogger(ConnectionManager.class.getName());
+  private static final int MAX_MEMBERS = 64;
+  private static final int TICKS_TO_NEXT_DIAL = 10;
+  private static final long MAX_RECONNECT_JITTER_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** How long an outage must last before the cluster counts as gone, in failover timeouts. */
+  private static final int FAILOVERS_TO_GIVE_UP = 15;
+
+  /**
+   * More than one, because behind a load balancer another connection may still reach the client's
+   * cluster.
+   */
+  private static final int MISMATCHES_TO_GIVE_UP = 5;
+
+  interface Listener {
+    /** Returns whether any operation is waiting for a connection. */
+    boolean isWaiting();
+
+    void onConnected(Connection connection);
+
+    /**
+     * Called when connecting to every member has failed. Used only with {@link
+     * ClientSettings#failFast}.
+     */
+    void onUnreachable();
+  }
+
+  private static final class Member {
+    final Endpoint endpoint;
+    final boolean configured;
+    int failures;
+    long dueNs = System.nanoTime();
+    boolean dialing;
+    boolean triedInRound;
+    @Nullable AttemptFailure lastFailure;
+
+    /** The number of connections that have reached a different cluster during this failover. */
+    int mismatches;
+
+    /** Whether the client has stopped waiting for this member to recover. */
+    boolean givenUp;
+
+    Member(Endpoint endpoint, boolean configured) {
+      this.endpoint = endpoint;
+      this.configured = configured;
+    }
+
+    /** Whether this endpoint is no longer expected to lead to the client's cluster. */
+    boolean isGone() {
+      return givenUp || mismatches >= MISMATCHES_TO_GIVE_UP;
+    }
+
+    void backOff() {
+      dueNs = System.nanoTime() + Backoff.delayNs(++failures);
+    }
+  }
+
+  private final ClientLoop loop;
+  private final ClientSettings settings;
+  private final Dialer dialer;
+  private final Listener listener;
+  private final OutageLog outages;
+  private final List<Member> members = new ArrayList<>();
+  private @Nullable Connection connection;
+  private @Nullable Member connected;
+  private boolean suspected;
+  private @Nullable Runnable cancelTimer;
+
+  /** 0 while it is unknown. */
+  private long clusterId;
+
+  /**
+   * True from the first connection attempt until a member has served a call that needs a leader.
+   */
+  private boolean failingOver;
+
+  private long failoverStartNs;
+
+  private boolean closed;
+
+  ConnectionManager(
+      ClientLoop loop,
+      ClientSettings settings,
+      List<Endpoint> configured,
+      Dialer dialer,
+      Listener listener) {
+    this.loop = loop;
+    this.settings = settings;
+    this.dialer = dialer;
+    this.listener = listener;
+    this.outages = new OutageLog(2 * settings.failoverNs);
+    add(configured, true);
+  }
+
+  private void add(List<Endpoint> endpoints, boolean configured) {
+    List<Endpoint> order = new ArrayList<>(endpoints);
+    if (settings.shuffleEndpoints) {
+      Collections.shuffle(order);
+    }
+    for (Endpoint endpoint : order) {
+      if ((configured || members.size() < MAX_MEMBERS)
+          && members.stream().noneMatch(member -> member.endpoint.equals(endpoint))) {
+        members.add(new Member(endpoint, configured));
+      }
+    }
+  }
+
+  @Nullable Connection connection() {
+    return connection;
+  }
+
+  /** Starts connecting, unless an attempt is already in progress. */
+  void connect() {
+    if (cancelTimer == null) {
+      dialNext();
+    }
+  }
+
+  /**
+   * Starts looking for another member, because the one on this connection is not serving requests.
+   */
+  void suspect(Connection doubtful) {
+    if (doubtful == connection && connected != null && !suspected) {
+      suspected = true;
+      connected.backOff();
+      noteFailure();
+      connect();
+    }
+  }
+
+  /** Records that a member has served a call that needs a leader. */
+  void onServed(Connection serving, long nowNs) {
+    serving.servedNs = nowNs;
+    outages.onServed(nowNs, serving.endpoint);
+    if (serving == connection && connected != null) {
+      suspected = false;
+      connected.failures = 0;
+      connected.lastFailure = null;
+      if (failingOver) {
+        endFailover(nowNs);
+      }
+    }
+  }
+
+  private void endFailover(long nowNs) {
+    failingOver = false;
+    for (Member member : members) {
+      member.mismatches = 0;
+      member.givenUp = false;
+      if (settings.shuffleEndpoints) {
+        // Members are tried in order of due time, so this shuffles them.
+        member.dueNs = nowNs - ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
+      }
+    }
+  }
+
+  /** Returns whether an outage has been logged and is still ongoing. */
+  boolean isOutageReported() {
+    return outages.isReported();
+  }
+
+  /** Describes why the client could not connect to each member. */
+  String whyUnreachable() {
+    return members.stream()
+        .filter(member -> member.lastFailure != null || member.dialing)
+        .map(member -> Objects.toString(member.lastFailure, member.endpoint + ": no response"))
+        .collect(Collectors.joining("; "));
+  }
+
+  /** Returns the error of the first member that has failed, or null if none has. */
+  @Nullable Throwable firstCause() {
+    for (Member member : members) {
+      if (member.lastFailure != null) {
+        return member.lastFailure.cause();
+      }
+    }
+    return null;
+  }
+
+  void close() {
+    closed = true;
+    stopTimer();
+  }
+
+  private void stopTimer() {
+    if (cancelTimer != null) {
+      cancelTimer.run();
+      cancelTimer = null;
+    }
+  }
+
+  private boolean wantsConnection() {
+    return !closed && (connection == null ? listener.isWaiting() : suspected);
+  }
+
+  private void dialNext() {
+    stopTimer();
+    if (!wantsConnection()) {
+      return;
+    }
+    long nowNs = System.nanoTime();
+    boolean inRound = settings.failFast && connection == null;
+    // The endpoint in use may be a load balancer, where a new connection reaches another member.
+    boolean lastResort =
+        !settings.failFast
+            && members.stream().allMatch(it -> it == connected || it.lastFailure != null);
+    Member next =
+        members.stream()
+            .filter(member -> !member.dialing && (member != connected || lastResort))
+            .filter(member -> !(inRound && member.triedInRound))
+            .min(Comparator.comparingLong(member -> member.dueNs - nowNs))
+            .orElse(null);
+    if (next == null) {
+      if (inRound && members.stream().noneMatch(member -> member.dialing)) {
+        members.forEach(member -> member.triedInRound = false);
+        listener.onUnreachable();
+      }
+    } else if (next.dueNs - nowNs > 0 && !inRound) {
+      cancelTimer = loop.schedule(next.dueNs - nowNs, this::dialNext);
+    } else {
+      dialNextAfter(TICKS_TO_NEXT_DIAL);
+      dial(next);
+    }
+  }
+
+  /**
+   * Counts the delay in ticks, so that a busy event loop stretches it. If this JVM is the reason
+   * why a handshake is slow, starting a second one would only slow it further.
+   */
+  private void dialNextAfter(int ticks) {
+    if (ticks == 0) {
+      dialNext();
+    } else {
+      long tickNs = settings.failoverNs / 4 / TICKS_TO_NEXT_DIAL;
+      cancelTimer = loop.schedule(tickNs, () -> dialNextAfter(ticks - 1));
+    }
+  }
+
+  private void dial(Member member) {
+    member.dialing = true;
+    member.triedInRound = true;
+    if (!failingOver) {
+      failingOver = true;
+      failoverStartNs = System.nanoTime();
+    }
+    long outageNs = System.nanoTime() - failoverStartNs;
+    dialer
+        .dial(member.endpoint, opened -> checkCluster(member, opened))
+        .onComplete(
+            done -> {
+              member.dialing = false;
+              member.givenUp =
+                  failingOver
+                      && (outageNs / FAILOVERS_TO_GIVE_UP >= settings.failoverNs
+                          || (done.failed() && !member.configured));
+              if (done.succeeded()) {
+                use(member, done.result());
+              } else {
+                onFailed(member, done.cause());
+                if (wantsConnection()) {
+                  noteFailure();
+                }
+                loop.execute(this::dialNext);
+              }
+            });
+  }
+
+  private void onFailed(Member member, Throwable cause) {
+    boolean first = member.lastFailure == null;
+    member.lastFailure = AttemptFailure.of(member.endpoint, cause, false);
+    member.backOff();
+    if (!closed) {
+      // With failFast, the caller reports the cause itself.
+      boolean news = first && !settings.failFast;
+      LOG.log(
+          news ? System.Logger.Level.INFO : System.Logger.Level.DEBUG,
+          () -> "no connection to " + member.lastFailure);
+    }
+  }
+
+  /**
+   * Records a failure for the outage log, except with failFast, where the caller reports the cause
+   * itself.
+   */
+  private void noteFailure() {
+    if (!settings.failFast) {
+      outages.onFailure(System.nanoTime(), this::whyNotServed);
+    }
+  }
+
+  private String whyNotServed() {
+    return connected == null
+        ? whyUnreachable()
+        : connected.endpoint + " is unresponsive or has no leader";
+  }
+
+  private void use(Member member, Connection opened) {
+    if (closed || (connection != null && !suspected)) {
+      opened.retire(new IOException("connected to another member first"));
+      return;
+    }
+    Connection previous = connection;
+    connection = opened;
+    connected = member;
+    suspected = false;
+    stopTimer();
+    members.forEach(each -> each.triedInRound = false);
+    LOG.log(System.Logger.Level.DEBUG, () -> "connected to " + member.endpoint);
+    adoptCluster(opened);
+    if (previous != null) {
+      previous.retire(new IOException("the client switched to another member"));
+    }
+    opened.retired().onSuccess(cause -> onRetired(member, opened, cause));
+    if (connection == opened) {
+      listener.onConnected(opened);
+    }
+  }
+
+  private void onRetired(Member member, Connection lost, Throwable cause) {
+    if (lost == connection) {
+      connection = null;
+      connected = null;
+      onFailed(member, cause);
+      if (closed || settings.failFast) {
+        dialNext();
+      } else {
+        // Add jitter, because all clients of a member lose their connections at the same moment.
+        stopTimer();
+        long jitterNs = ThreadLocalRandom.current().nextLong(MAX_RECONNECT_JITTER_NS);
+        cancelTimer = loop.schedule(jitterNs, this::dialNext);
+      }
+    }
+  }
+
+  /** Fails if a new connection has reached a cluster that the client must not use. */
+  private Future<?> checkCluster(Member member, Connection opened) {
+    if (clusterId == 0 && member.configured) {
+      return Future.succeededFuture();
+    }
+    return dialer
+        .withTimeout(opened.identify(), "no response")
+        .transform(
+            identified -> {
+              if (identified.failed()) {
+                // A learner rejects all watches, but serves serializable reads.
+                return member.configured && identified.cause() instanceof StatusException
+                    ? Future.succeededFuture()
+                    : Future.failedFuture(identified.cause());
+              }
+              if (!isDifferentCluster(opened)) {
+                return Future.succeededFuture();
+              }
+              // Restart the backoff, so that a restored cluster is accepted quickly.
+              member.failures = member.mismatches++;
+              if (member.mismatches == 1) {
+                member.lastFailure = null; // so that the new cause is logged
+              }
+              return member.configured && members.stream().allMatch(Member::isGone)
+                  ? Future.succeededFuture()
+                  : Future.failedFuture(
+                      new IOException("the member belongs to a different cluster"));
+            });
+  }
+
+  private boolean isDifferentCluster(Connection opened) {
+    return clusterId != 0 && opened.clusterId() != 0 && opened.clusterId() != clusterId;
+  }
+
+  private void adoptCluster(Connection opened) {
+    if (isDifferentCluster(opened)) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cluster %s is unavailable; switching to cluster %s at %s, which may be a restore of it"
+              .formatted(
+                  Long.toHexString(clusterId),
+                  Long.toHexString(opened.clusterId()),
+                  opened.endpoint));
+      clusterId = opened.clusterId();
+      endFailover(System.nanoTime());
+    } else if (clusterId == 0 && !settings.discoverMembers && !settings.failFast) {
+      // Calls don't wait for this. With discovery, the member list provides the ID.
+      opened
+          .identify()
+          .onSuccess(done -> clusterId = clusterId == 0 ? opened.clusterId() : clusterId);
+    }
+  }
+
+  /** Replaces the discovered members with those in a member list. */
+  void update(MemberListResponse list, Endpoint source) {
+    clusterId = list.getHeader().getClusterId();
+    List<Endpoint> advertised = advertised(list, source);
+    members.removeIf(member -> !member.configured && !advertised.contains(member.endpoint));
+    add(advertised, false);
+    if (connection != null && !members.contains(connected)) {
+      suspect(connection);
+    }
+    if (suspected) {
+      connect();
+    }
+  }
+
+  /**
+   * Returns the voting members' URLs that are usable by a client connected through {@code source}.
+   */
+  static List<Endpoint> advertised(MemberListResponse list, Endpoint source) {
+    List<Endpoint> usable = new ArrayList<>();
+    boolean sameMachine = false;
+    for (io.mooring.api.etcdserverpb.Member member : list.getMembersList()) {
+      for (String url : member.getClientURLsList()) {
+        Endpoint endpoint;
+        try {
+          endpoint = Endpoint.parse(url, false);
+        } catch (IllegalArgumentException unusable) {
+          continue;
+        }
+        // Behind a tunnel or a mapped port, the members' localhost is not this machine.
+        sameMachine |=
+            member.getID() == list.getHeader().getMemberId()
+                && source.isLocal()
+                && endpoint.isLocal()
+                && endpoint.port() == source.port()
+                && Objects.equals(endpoint.socketPath(), source.socketPath());
+        InetAddress literal = endpoint.literal();
+        if (!member.getIsLearner()
+            && endpoint.secure() == source.secure()
+            && (literal == null || !literal.isAnyLocalAddress())) {
+          usable.add(endpoint);
+        }
+      }
+    }
+    if (!sameMachine) {
+      usable.removeIf(Endpoint::isLocal);
+    }
+    return usable;
+  }
+}

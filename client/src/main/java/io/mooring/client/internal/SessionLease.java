@@ -1,0 +1,326 @@
+package io.mooring.client.internal;
+
+import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Renews a session's lease and tracks its state. The cluster counts the TTL from when a renewal
+ * arrives, and this class counts it from before the renewal was sent, so the client always gives up
+ * the lease first. Public methods may be called on any thread, and the others only on the event
+ * loop.
+ */
+public final class SessionLease {
+
+  /** The session states, which are documented in {@code Session.State}. */
+  public enum State {
+    ACTIVE,
+    SUSPENDED,
+    LOST,
+    CLOSED;
+
+    boolean isFinal() {
+      return this == LOST || this == CLOSED;
+    }
+  }
+
+  /**
+   * A loss is reported early by the TTL divided by this, to allow for late timers and clock drift.
+   */
+  private static final int MARGIN_DIVISOR = 50;
+
+  private static final int MAX_PENDING_STATES = 16;
+
+  private final LeaseKeeper keeper;
+  private final Transport transport;
+  private final long id;
+  private final long ttlSeconds;
+  private final long periodNs;
+  private final long responseTimeoutNs;
+  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+  private final CompletableFuture<State> ended = new CompletableFuture<>();
+  private final CompletableFuture<Void> revoked = new CompletableFuture<>();
+
+  /** Guards the state and the renewal time, so that no thread sees a lost session recover. */
+  private final Lock lock = new ReentrantLock();
+
+  private State state = State.ACTIVE;
+
+  /** When the last acknowledged renewal was sent. */
+  private long renewedNs;
+
+  private Runnable cancelTimer = () -> {};
+  private @Nullable Call<?, ?, ?> renewal;
+  private long retryNs;
+  private int failures;
+  private boolean finished;
+  private volatile boolean revokesWhenLost = true;
+
+  SessionLease(LeaseKeeper keeper, long id, long ttlSeconds, long sentNs) {
+    this.keeper = keeper;
+    this.transport = keeper.transport;
+    this.id = id;
+    this.ttlSeconds = ttlSeconds;
+    renewedNs = sentNs;
+    retryNs = sentNs;
+    periodNs = renewalPeriodNs(ttlSeconds);
+    responseTimeoutNs = Math.min(transport.settings.failoverNs, periodNs / 2);
+  }
+
+  static long renewalPeriodNs(long ttlSeconds) {
+    return TimeUnit.SECONDS.toNanos(ttlSeconds) / 3;
+  }
+
+  public long id() {
+    return id;
+  }
+
+  public long ttlSeconds() {
+    return ttlSeconds;
+  }
+
+  /** Returns the state according to the clock, even if the timers have not fired yet. */
+  public State state() {
+    lock.lock();
+    try {
+      long nowNs = System.nanoTime();
+      if (nowNs - lossNs() >= 0) {
+        change(State.LOST);
+      } else if (nowNs - overdueNs() >= 0) {
+        change(State.SUSPENDED);
+      }
+      return state;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns the time until the cluster may expire the lease, unless it is renewed first. */
+  long remainingNs() {
+    lock.lock();
+    try {
+      return renewedNs + 3 * periodNs - System.nanoTime();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private long overdueNs() {
+    return renewedNs + periodNs + responseTimeoutNs;
+  }
+
+  private long lossNs() {
+    return renewedNs + 3 * periodNs - 3 * periodNs / MARGIN_DIVISOR;
+  }
+
+  private void change(State to) {
+    lock.lock();
+    try {
+      if (state != to && !state.isFinal()) {
+        state = to;
+        listeners.forEach(listener -> listener.offer(to));
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  public void addListener(Consumer<State> consumer) {
+    lock.lock();
+    try {
+      State current = state();
+      Listener listener = new Listener(consumer);
+      listeners.add(listener);
+      listener.offer(current);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  public void removeListener(Consumer<State> consumer) {
+    listeners.removeIf(listener -> listener.consumer.equals(consumer));
+  }
+
+  public CompletableFuture<State> ended() {
+    return transport.publish(ended);
+  }
+
+  /**
+   * Ends the session. The future completes when the first attempt to revoke the lease has finished.
+   */
+  public CompletableFuture<Void> close() {
+    state();
+    change(State.CLOSED);
+    if (!transport.loop.execute(this::step)) {
+      revoked.complete(null);
+    }
+    return transport.publish(revoked);
+  }
+
+  /** Records that the cluster reported the lease as missing. */
+  public void markLost() {
+    change(State.LOST);
+    transport.loop.execute(this::step);
+  }
+
+  /**
+   * Lets the lease expire instead of revoking it when it is lost, for an owner that moves its keys
+   * to a new lease.
+   */
+  public SessionLease expiringWhenLost() {
+    revokesWhenLost = false;
+    return this;
+  }
+
+  void closeNow() {
+    state();
+    change(State.CLOSED);
+    step();
+  }
+
+  /** Marks the lease as lost, because it no longer exists or a restore has changed its keys. */
+  void lose() {
+    change(State.LOST);
+    step();
+  }
+
+  /** Does whatever is due, and schedules the next step. */
+  void step() {
+    cancelTimer.run();
+    State current = state();
+    if (current.isFinal()) {
+      finish(current);
+      return;
+    }
+    long nowNs = System.nanoTime();
+    long renewInNs = Math.max(renewedNs + periodNs - nowNs, retryNs - nowNs);
+    long delayNs = (current == State.ACTIVE ? overdueNs() : lossNs()) - nowNs;
+    if (renewal == null && renewInNs > 0) {
+      delayNs = Math.min(delayNs, renewInNs);
+    }
+    cancelTimer = transport.loop.schedule(delayNs, this::step);
+    if (renewal == null && renewInNs <= 0) {
+      renew();
+    }
+  }
+
+  private void renew() {
+    var request = LeaseKeepAliveRequest.newBuilder().setID(id).build();
+    var call =
+        Call.of(Rpc.LEASE_KEEP_ALIVE, request).until(lossNs()).resendAfter(responseTimeoutNs);
+    call.maxBackoffNs = responseTimeoutNs / 2;
+    renewal = call;
+    var unused =
+        transport
+            .send(call)
+            .whenComplete(
+                (response, error) -> {
+                  renewal = null;
+                  if (error != null) {
+                    retryNs =
+                        System.nanoTime()
+                            + Math.min(responseTimeoutNs, Backoff.delayNs(++failures));
+                  } else if (response.getTTL() <= 0) {
+                    change(State.LOST);
+                  } else {
+                    onRenewed(call.respondedAttemptNs);
+                  }
+                  step();
+                });
+  }
+
+  private void onRenewed(long sentNs) {
+    failures = 0;
+    lock.lock();
+    try {
+      if (!state().isFinal()) {
+        renewedNs = sentNs;
+        if (System.nanoTime() - overdueNs() < 0) {
+          change(State.ACTIVE);
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void finish(State last) {
+    if (finished) {
+      return;
+    }
+    finished = true;
+    keeper.forget(this);
+    if (renewal != null) {
+      renewal.fail(Transport.closedError());
+    }
+    if (last == State.LOST) {
+      transport.stats.sessionsLost.increment();
+    }
+    ended.complete(last);
+    if (last == State.CLOSED || revokesWhenLost) {
+      revoke(0);
+    } else {
+      revoked.complete(null);
+    }
+  }
+
+  /**
+   * Revokes the lease and retries until the cluster responds. A new leader resets every lease to
+   * its full TTL, so a lost lease can outlive an outage.
+   */
+  private void revoke(int failed) {
+    var unused =
+        keeper
+            .revokeNow(id, null)
+            .whenComplete(
+                (nothing, error) -> {
+                  revoked.complete(null);
+                  if (error != null
+                      && AttemptFailure.isNoResponse(error)
+                      && !transport.isClosing()) {
+                    transport.loop.schedule(Backoff.delayNs(failed + 1), () -> revoke(failed + 1));
+                  }
+                });
+  }
+
+  private final class Listener {
+    final Consumer<State> consumer;
+    final CallbackMailbox mailbox = transport.newMailbox();
+    final ArrayDeque<State> pending = new ArrayDeque<>(2);
+
+    Listener(Consumer<State> consumer) {
+      this.consumer = consumer;
+    }
+
+    /** The caller must hold the lock. */
+    void offer(State next) {
+      if (pending.size() == MAX_PENDING_STATES) {
+        pending.remove();
+        pending.add(next);
+      } else {
+        pending.add(next);
+        mailbox.execute(this::deliverNext);
+      }
+    }
+
+    private void deliverNext() {
+      State next;
+      lock.lock();
+      try {
+        next = pending.remove();
+      } finally {
+        lock.unlock();
+      }
+      if (listeners.contains(this)) {
+        consumer.accept(next);
+      }
+    }
+  }
+}

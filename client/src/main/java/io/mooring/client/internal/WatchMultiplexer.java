@@ -1,0 +1,172 @@
+package io.mooring.client.internal;
+
+import com.google.protobuf.ByteString;
+import io.mooring.client.MooringException;
+import io.mooring.client.MooringException.Reason;
+import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Multiplexes all of a client's watches on one stream, and recreates them on a new stream when that
+ * one ends. The stream is never paused; if a listener lags, only its watch is canceled on the
+ * stream. Confined to the event loop.
+ */
+public final class WatchMultiplexer {
+
+  private static final int MAX_READS = 32;
+
+  final Transport transport;
+
+  /** The total size of the events queued for all listeners. */
+  final AtomicLong bufferedBytes = new AtomicLong();
+
+  private final Set<Subscription> all = new LinkedHashSet<>();
+
+  private final Queue<Subscription> toRead = new ArrayDeque<>();
+  private int reads;
+  private @Nullable WatchStream stream;
+  private boolean backingOff;
+  private int failures;
+  private @Nullable MooringException lastError;
+  private boolean closed;
+
+  public WatchMultiplexer(Transport transport) {
+    this.transport = transport;
+    transport.history.onReplaced(() -> List.copyOf(all).forEach(Subscription::onHistoryReplaced));
+    transport.onClose(
+        () -> {
+          closed = true;
+          closeStream(); // avoids sending a cancel request for each watch
+          List.copyOf(all).forEach(watch -> watch.fail(Transport.closedError()));
+          return CompletableFuture.completedFuture(null);
+        });
+  }
+
+  /**
+   * Starts a watch. May be called on any thread.
+   *
+   * @param revision the revision of the first event, or 0 to start at the current revision
+   */
+  public Subscription subscribe(
+      ByteString key,
+      ByteString end,
+      long revision,
+      boolean previous,
+      boolean listing,
+      Subscription.Sink sink) {
+    Subscription watch =
+        new Subscription(this, new WatchedRange(key, end, listing), revision, previous, sink);
+    if (transport.isClosing() || !transport.loop.execute(() -> add(watch))) {
+      watch.report(Transport.closedError());
+    }
+    return watch;
+  }
+
+  private void add(Subscription watch) {
+    if (closed) {
+      watch.report(Transport.closedError());
+    } else {
+      all.add(watch);
+      transport.stats.watches.set(all.size());
+      watch.proceed();
+    }
+  }
+
+  void remove(Subscription watch) {
+    all.remove(watch);
+    transport.stats.watches.set(all.size());
+    detach(watch);
+    if (all.isEmpty()) {
+      closeStream();
+    }
+  }
+
+  void attach(Subscription watch) {
+    if (!watch.attached) {
+      watch.attached = true;
+      if (stream != null) {
+        stream.create(watch);
+      } else if (!backingOff) {
+        open();
+      }
+    }
+  }
+
+  List<Subscription> attached() {
+    return all.stream().filter(watch -> watch.attached).toList();
+  }
+
+  void detach(Subscription watch) {
+    watch.attached = false;
+    if (stream != null) {
+      stream.cancel(watch);
+    }
+  }
+
+  /**
+   * Queues a watch to read its range. Only a few reads run concurrently, because thousands of
+   * watches may need one after an outage.
+   */
+  void requestRead(Subscription watch) {
+    toRead.add(watch);
+    startReads();
+  }
+
+  void onReadEnded() {
+    reads--;
+    transport.loop.execute(this::startReads);
+  }
+
+  private void startReads() {
+    while (reads < MAX_READS && !toRead.isEmpty()) {
+      reads++;
+      toRead.remove().read();
+    }
+  }
+
+  /** Returns an error that explains why a watch has not started. */
+  MooringException whyNotReady() {
+    String prefix = "the watch has not started yet: ";
+    return transport.members.connection() != null && lastError != null
+        ? new MooringException(Reason.UNAVAILABLE, prefix + lastError.getMessage(), lastError)
+        : transport.unreachable(prefix);
+  }
+
+  private void open() {
+    backingOff = false;
+    if (stream == null && all.stream().anyMatch(watch -> watch.attached)) {
+      stream = new WatchStream(this);
+      stream.open();
+    }
+  }
+
+  private void closeStream() {
+    if (stream != null) {
+      stream.close();
+      stream = null;
+    }
+  }
+
+  void onStreamServed() {
+    failures = 0;
+    lastError = null;
+  }
+
+  void onStreamEnded(@Nullable MooringException error) {
+    lastError = error;
+    reopenLater();
+    transport.history.onInterrupted(); // a proxy keeps the connection open when its members change
+  }
+
+  void reopenLater() {
+    closeStream();
+    backingOff = true;
+    transport.loop.schedule(Backoff.delayNs(++failures), this::open);
+  }
+}

@@ -1,0 +1,66 @@
+package io.mooring.client.vertx.internal;
+
+import io.vertx.core.spi.cluster.NodeListener;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notifies Vert.x when nodes join and leave. Vert.x's listener blocks while it takes over a node's
+ * verticles, which in turn register consumers, so it runs on a dedicated thread. The node list is
+ * also updated on that thread, so during an event it is the same on all nodes, as Vert.x requires.
+ */
+public final class MembershipNotifier {
+  private final SerialExecutor events = new SerialExecutor("mooring-vertx-membership");
+  private final ThreadLocal<Long> eventRevision = new ThreadLocal<>();
+  private volatile List<String> nodes = List.of();
+  private volatile @Nullable NodeListener listener;
+
+  /** Returns the node IDs, oldest first. */
+  public List<String> nodes() {
+    return nodes;
+  }
+
+  public void listener(@Nullable NodeListener listener) {
+    this.listener = listener;
+  }
+
+  /**
+   * Returns the revision of the event that the calling thread is handling, or {@link
+   * Long#MAX_VALUE} if there is none.
+   */
+  public long currentEventRevision() {
+    Long revision = eventRevision.get();
+    return revision == null ? Long.MAX_VALUE : revision;
+  }
+
+  /** Runs a task once all earlier events have been handled. */
+  public void afterEvents(Runnable task) {
+    events.execute(task);
+  }
+
+  void added(String id, List<String> after, long revision) {
+    publish(after, revision, told -> told.nodeAdded(id));
+  }
+
+  void left(String id, List<String> after, long revision) {
+    publish(after, revision, told -> told.nodeLeft(id));
+  }
+
+  private void publish(List<String> after, long revision, Consumer<NodeListener> event) {
+    events.execute(
+        () -> {
+          nodes = after;
+          NodeListener told = listener;
+          if (told == null) {
+            return;
+          }
+          eventRevision.set(revision);
+          try {
+            event.accept(told);
+          } finally {
+            eventRevision.remove();
+          }
+        });
+  }
+}

@@ -1,0 +1,107 @@
+package io.mooring.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.api.authpb.Role;
+import io.mooring.api.authpb.User;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.base.MemberInfo;
+import io.mooring.machine.View;
+import io.mooring.machine.auth.Access.Privilege;
+import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.auth.Authorizer;
+import io.mooring.machine.auth.Caller;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.zip.CRC32;
+
+/**
+ * Tells a page who is logged in and which member it is connected to. Pages poll this route every
+ * few seconds, which also serves as a liveness check of the member.
+ */
+final class ConsoleSessionRoutes {
+
+  private final Console.Parts parts;
+
+  ConsoleSessionRoutes(Console.Parts parts) {
+    this.parts = parts;
+  }
+
+  void addTo(ApiRoutes api) {
+    api.get(
+        "session",
+        Privilege.NOTHING,
+        call -> parts.access().authenticate(call.context()).map(this::session));
+  }
+
+  /**
+   * If authentication is enabled, an anonymous caller learns only that fact, as with the AuthStatus
+   * RPC.
+   */
+  private JsonObject session(Caller caller) {
+    View view = parts.consensus().view();
+    boolean authEnabled = view.auth().enabled();
+    JsonObject session =
+        new JsonObject().put("authEnabled", authEnabled).put("user", caller.user());
+    if (authEnabled && caller.user().isEmpty()) {
+      return session;
+    }
+    MemberInfo member = parts.member();
+    String name =
+        view.members().list().stream()
+            .filter(listed -> listed.getID() == member.memberId())
+            .map(Member::getName)
+            .findFirst()
+            .orElse("");
+    return session
+        .put("others", otherConsoles(view))
+        .put("permissions", authEnabled ? permissionsHash(view.auth(), caller.user()) : "")
+        .put("root", !authEnabled || Authorizer.isRoot(view.auth(), caller))
+        .put(
+            "member",
+            new JsonObject()
+                .put("id", Long.toHexString(member.memberId()))
+                .put("name", name)
+                .put("cluster", Long.toHexString(member.clusterId()))
+                .put("version", member.ownVersion())
+                .put("learner", view.members().isLearner(member.memberId()))
+                .put("hasLeader", parts.consensus().status().leaderId() != 0));
+  }
+
+  /**
+   * Changes when the user's permissions do. Lists silently omit unreadable keys, so a page has no
+   * other way to notice.
+   */
+  private static String permissionsHash(AuthTable auth, String name) {
+    CRC32 hash = new CRC32();
+    User user = auth.user(name);
+    for (String roleName : user == null ? List.<String>of() : user.getRolesList()) {
+      Role role = auth.role(roleName);
+      hash.update(role == null ? roleName.getBytes(UTF_8) : role.toByteArray());
+    }
+    return Long.toHexString(hash.getValue());
+  }
+
+  /**
+   * Lists the other voting members' consoles, to which the user can switch if this member fails.
+   * Only HTTP and HTTPS URLs may become links.
+   */
+  private JsonArray otherConsoles(View view) {
+    JsonArray others = new JsonArray();
+    for (Member other : view.members().list()) {
+      if (other.getID() != parts.member().memberId() && !other.getIsLearner()) {
+        other.getClientURLsList().stream()
+            .filter(url -> url.startsWith("http://") || url.startsWith("https://"))
+            .findFirst()
+            .map(
+                url ->
+                    new JsonObject()
+                        .put("name", other.getName())
+                        .put("console", url + Console.PATH))
+            .ifPresent(others::add);
+      }
+    }
+    return others;
+  }
+}

@@ -1,0 +1,83 @@
+package io.mooring.dialect.consul.agent;
+
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.registry.web.HttpMemory;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches the output (note) of heartbeats that did not change their check's status. Output may
+ * contain a timestamp, and storing every update would wake all watchers. As in Consul, new output
+ * therefore appears immediately in reads under {@code agent}, but is stored only after five
+ * minutes.
+ *
+ * <p>Only the member that received the heartbeat has the output, in the cache of its {@link
+ * HttpMemory}. Thread-safe.
+ */
+public final class CheckOutputCache {
+
+  private static final long STORE_AFTER_MS = TimeUnit.MINUTES.toMillis(5);
+  private static final int ENTRY_BYTES = 512;
+
+  private record Key(InstanceName holder, String checkId) {}
+
+  /**
+   * Cached output, which is valid as long as the stored check is unchanged.
+   *
+   * @param sinceUnixMs when the output first differed from the stored output
+   */
+  private record CachedOutput(HealthCheck stored, String text, long sinceUnixMs) {}
+
+  private final HttpMemory budget;
+
+  public CheckOutputCache(HttpMemory budget) {
+    this.budget = budget;
+  }
+
+  /** Caches a heartbeat's output, and returns whether it should be stored now. */
+  boolean offer(CatalogueView view, InstanceName holder, String checkId, String note, long unixMs) {
+    HealthCheck stored = checkOf(view, holder, checkId);
+    if (stored == null) {
+      return false;
+    }
+    CachedOutput last = find(holder, stored);
+    if (last == null && note.equals(stored.reason())) {
+      return false;
+    }
+    String text =
+        stored
+            .withResult(stored.state(), note)
+            .reason(); // truncated to the length that would be stored
+    long sinceMs = last == null || last.text.equals(stored.reason()) ? unixMs : last.sinceUnixMs;
+    int chars = holder.id().length() + checkId.length() + text.length() + stored.reason().length();
+    budget
+        .cache()
+        .put(
+            new Key(holder, checkId),
+            new CachedOutput(stored, text, sinceMs),
+            ENTRY_BYTES + 2L * chars);
+    return !text.equals(stored.reason()) && unixMs - sinceMs >= STORE_AFTER_MS;
+  }
+
+  /** Returns an instance or node check with its most recent output. */
+  CheckEntry withLatestOutput(CatalogueView view, InstanceName holder, CheckEntry check) {
+    HealthCheck stored = checkOf(view, holder, check.id());
+    CachedOutput note = stored == null ? null : find(holder, stored);
+    return note == null
+        ? check
+        : new CheckEntry(check.id(), check.label(), check.state(), note.text, check.type());
+  }
+
+  private static @Nullable HealthCheck checkOf(CatalogueView view, InstanceName holder, String id) {
+    Instance instance = view.instance(holder);
+    return instance == null ? null : instance.check(id);
+  }
+
+  private @Nullable CachedOutput find(InstanceName holder, HealthCheck stored) {
+    Object cached = budget.cache().get(new Key(holder, stored.id()));
+    return cached instanceof CachedOutput note && note.stored.equals(stored) ? note : null;
+  }
+}

@@ -1,0 +1,457 @@
+package io.mooring.dialect.eureka;
+
+import io.mooring.api.error.Code;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceDraft;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.InstanceOverride;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.Status;
+import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.catalogue.control.OverrideWriter.UndrainResult;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.FoldedNames;
+import io.mooring.dialect.InstanceAccess;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
+import io.mooring.dialect.RegistryAccess.NamedInstance;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements the instance operations of Eureka clients and servers, whether they arrive as a
+ * request or as a {@link PeerBatch} item. Every operation is safe to retry. Confined to its event
+ * loop.
+ *
+ * <p>An instance belongs to the {@link Sender} that last registered it. A heartbeat from the
+ * instance itself takes it over from a peer, which is how a service migrates to Mooring.
+ *
+ * <p>A peer is authoritative for the overrides of its own instances, so its heartbeats repair lost
+ * override updates. The exception is an override that was changed here: it takes precedence until
+ * the peer confirms it, and {@link PeerQueue} sends it to the peer.
+ */
+final class InstanceOperations {
+
+  /** The result of an operation that did not fail with an error. */
+  enum Outcome {
+    DONE(200),
+    /** In response to a heartbeat, this makes the sender re-register. */
+    NOT_FOUND(404),
+    /** The peer's document is older than the stored one, which is returned in the response. */
+    OUTDATED(409);
+
+    private final int statusCode;
+
+    Outcome(int statusCode) {
+      this.statusCode = statusCode;
+    }
+
+    int statusCode() {
+      return statusCode;
+    }
+
+    private static Outcome doneIf(boolean found) {
+      return found ? DONE : NOT_FOUND;
+    }
+  }
+
+  /**
+   * What a heartbeat reports about the sender's version of the document.
+   *
+   * @param dirtyMs its {@code lastDirtyTimestamp}, or 0 if the heartbeat has none
+   * @param status null if the heartbeat has none
+   * @param override the override on the peer
+   */
+  record Heartbeat(
+      long dirtyMs, @Nullable InstanceStatus status, InstanceStatus override, Sender sender) {
+
+    /** Parses query parameters or a batch item. */
+    static Heartbeat parse(Fields sent, Sender sender) {
+      return new Heartbeat(
+          EurekaRegistration.dirtyMsOf(sent),
+          InstanceStatus.named(sent.value("status")),
+          InstanceStatus.orUnknown(sent.value("overriddenStatus")),
+          sender);
+    }
+
+    /** Returns the ID of the lease to renew, or 0 if the sender must re-register. */
+    private long leaseOf(Instance instance) {
+      InstanceDetails.Summary stored = InstanceDetails.Summary.of(instance);
+      return stored == null || isNewerThan(stored) ? 0 : instance.leaseId();
+    }
+
+    /** Returns whether the sender has a change that never reached Mooring. */
+    private boolean isNewerThan(InstanceDetails.Summary stored) {
+      if (dirtyMs != stored.dirtyMs()) {
+        return dirtyMs > stored.dirtyMs();
+      }
+      // An override does not change the timestamp, and peers do not resend a lost one, so compare
+      // statuses.
+      boolean bothOfPeer = sender == Sender.PEER && stored.sender() == Sender.PEER;
+      return bothOfPeer
+          && !stored.unconfirmed()
+          && status != null
+          && status.catalogStatus() != stored.status();
+    }
+
+    private boolean confirms(InstanceDetails.Summary stored) {
+      return sender == Sender.PEER && stored.unconfirmed() && override == stored.override();
+    }
+
+    private boolean isOlderThan(InstanceDetails.Summary stored) {
+      return dirtyMs != 0 && dirtyMs < stored.dirtyMs();
+    }
+  }
+
+  private final RegistryAccess registry;
+  private final InstanceAccess access;
+  private final Namespace namespace;
+
+  InstanceOperations(RegistryAccess registry, Namespace namespace) {
+    this.registry = registry;
+    this.access = registry.instances();
+    this.namespace = namespace;
+  }
+
+  Namespace namespace() {
+    return namespace;
+  }
+
+  /**
+   * Returns the instance name with a lowercase service name, or throws if the name is invalid. The
+   * other methods resolve it to the service's spelling in the catalog.
+   */
+  InstanceName nameOf(String app, String id) {
+    ServiceName service = new ServiceName(namespace, FoldedNames.fold(app));
+    InstanceName name = new InstanceName(service, RegistryAccess.escapeSegment(id));
+    if (!ServiceName.isValidSegment(service.name()) || !ServiceName.isValidSegment(name.id())) {
+      throw Exchange.invalid(
+          "the app name and instance ID must be valid text, and the app name must not contain '/'");
+    }
+    return name;
+  }
+
+  /**
+   * Returns the instance's document, or empty if the instance does not exist or the requester may
+   * not read it.
+   */
+  Future<Optional<JsonObject>> document(Requester requester, InstanceName name) {
+    return access
+        .resolve(requester, name)
+        .compose(
+            stored ->
+                registry
+                    .read(requester, Consistency.LOCAL)
+                    .map(reading -> document(reading, stored)));
+  }
+
+  private static Optional<JsonObject> document(CatalogReading reading, InstanceName name) {
+    return Optional.ofNullable(reading.view().instance(name))
+        .filter(reading.selection()::matches)
+        .map(instance -> InstanceDocuments.of(new NamedInstance(name.service(), instance)));
+  }
+
+  // Registrations.
+
+  /** Adds or replaces an instance, and renews its lease. */
+  Future<Outcome> register(Requester requester, EurekaRegistration sent, Sender sender) {
+    return register(requester, sent, sender, 0);
+  }
+
+  /**
+   * Registers an instance with a lease TTL of at least {@code minTtlSeconds}, regardless of its
+   * document.
+   */
+  Future<Outcome> register(
+      Requester requester, EurekaRegistration sent, Sender sender, long minTtlSeconds) {
+    long nowMs = registry.unixMs();
+    return access
+        .resolve(requester, nameOf(sent.app(), sent.id()))
+        .compose(
+            name ->
+                access.register(
+                    requester,
+                    name,
+                    List.of(),
+                    own -> {
+                      InstanceDraft draft = draftForRegistration(name, own, sent, sender, nowMs);
+                      return draft.requestOwnLease(
+                          Math.max(draft.ownLeaseSeconds(), minTtlSeconds));
+                    }))
+        .map(Outcome.DONE);
+  }
+
+  private static InstanceDraft draftForRegistration(
+      InstanceName name,
+      @Nullable InstanceDraft own,
+      EurekaRegistration sent,
+      Sender sender,
+      long nowMs) {
+    long dirtyMs = sent.dirtyMs() == 0 ? nowMs : sent.dirtyMs();
+    InstanceStatus override = sent.override();
+    long registeredMs = nowMs;
+    if (own != null) {
+      InstanceDetails stored = InstanceDetails.of(own);
+      if (stored.dirtyMs() > dirtyMs) {
+        return own.requestOwnLease(sent.ttlSeconds()); // as in Eureka, the newer document wins
+      }
+      if (stored.dirtyMs() == dirtyMs
+          && sender == Sender.PEER
+          && stored.sender() == Sender.CLIENT) {
+        return draftForEcho(name, stored, sent);
+      }
+      boolean bothOfPeer = sender == Sender.PEER && stored.sender() == Sender.PEER;
+      boolean overrideStays = bothOfPeer ? stored.unconfirmed() : stored.hasOverride();
+      if (overrideStays) {
+        override = stored.override();
+      }
+      registeredMs = stored.registeredMs();
+    }
+    InstanceStatus ownStatus = reportedStatusOf(sent, sender);
+    boolean unconfirmed = sender == Sender.PEER && override != sent.override();
+    return new InstanceDetails(
+            sent.fields(), ownStatus, override, dirtyMs, registeredMs, sender, unconfirmed)
+        .writeTo(InstanceDraft.of(name, EurekaFlags.NAME, sent.endpoints(), sent.metadata()))
+        .requestOwnLease(sent.ttlSeconds());
+  }
+
+  /**
+   * Handles a document that {@link PeerReplicator} sent and that the server echoes back after a
+   * metadata change there. The stored details are kept, because the echo has different lease
+   * settings and shows the effective rather than the reported status.
+   */
+  private static InstanceDraft draftForEcho(
+      InstanceName name, InstanceDetails stored, EurekaRegistration sent) {
+    EurekaRegistration registered = EurekaRegistration.parse(stored.fields());
+    return stored
+        .withSender(Sender.PEER)
+        .writeTo(InstanceDraft.of(name, EurekaFlags.NAME, registered.endpoints(), sent.metadata()))
+        .requestOwnLease(Math.max(registered.ttlSeconds(), sent.ttlSeconds()));
+  }
+
+  /**
+   * Infers the instance's reported status. A peer's document contains only the effective status,
+   * with the override applied.
+   */
+  private static InstanceStatus reportedStatusOf(EurekaRegistration sent, Sender sender) {
+    boolean showsOverride =
+        sent.override() != InstanceStatus.NO_OVERRIDE && sent.override() == sent.status();
+    return sender == Sender.PEER && showsOverride ? InstanceStatus.UP : sent.status();
+  }
+
+  // Heartbeats.
+
+  /**
+   * Renews the instance's lease. This writes nothing unless the instance has just migrated from its
+   * Eureka server, or that server confirms an override.
+   *
+   * <p>A miss requires the same permission as a renewal, so that responses do not reveal to an
+   * unauthorized caller which instances exist (G9).
+   */
+  Future<Outcome> heartbeat(Requester requester, InstanceName name, Heartbeat sent) {
+    return withStoredName(requester, name, stored -> renew(requester, stored, sent))
+        .compose(
+            outcome ->
+                outcome == Outcome.NOT_FOUND
+                    ? access.requireWrite(requester, name).map(outcome)
+                    : Future.succeededFuture(outcome));
+  }
+
+  private Future<Outcome> renew(Requester requester, InstanceName name, Heartbeat sent) {
+    return access
+        .renew(requester, name, sent::leaseOf)
+        .compose(
+            renewed -> {
+              InstanceDetails.Summary stored = InstanceDetails.Summary.of(renewed.orElse(null));
+              if (stored == null) {
+                return Future.succeededFuture(Outcome.NOT_FOUND);
+              }
+              if (sent.sender == Sender.CLIENT && stored.sender() == Sender.PEER) {
+                return update(requester, name, InstanceOperations::takeOverFromPeer);
+              }
+              boolean outdated = sent.sender == Sender.PEER && sent.isOlderThan(stored);
+              if (!outdated && sent.confirms(stored)) {
+                return updateDetails(
+                    requester, name, details -> details.confirmedBy(sent.override));
+              }
+              return Future.succeededFuture(outdated ? Outcome.OUTDATED : Outcome.DONE);
+            });
+  }
+
+  /**
+   * Transfers a peer's instance to its own client. Also resets the TTL, because a copied instance
+   * has a longer lease than its document requests.
+   */
+  private static InstanceDraft takeOverFromPeer(InstanceDraft own) {
+    InstanceDetails details = InstanceDetails.of(own);
+    long ttlSeconds = EurekaRegistration.parse(details.fields()).ttlSeconds();
+    return details.withSender(Sender.CLIENT).writeTo(own).requestOwnLease(ttlSeconds);
+  }
+
+  // Updates.
+
+  /**
+   * Removes an instance. A peer cannot remove one that has migrated to Mooring, because its
+   * cancellation may be a delayed one for an earlier process with the same ID that still used the
+   * Eureka server.
+   */
+  Future<Outcome> cancel(Requester requester, InstanceName name, Sender sender) {
+    return update(
+        requester,
+        name,
+        own -> {
+          boolean hasMovedHere = InstanceDetails.of(own).sender() == Sender.CLIENT;
+          return sender == Sender.PEER && hasMovedHere ? own : null;
+        });
+  }
+
+  /** Sets the override; see {@link InstanceDetails#withOverride}. */
+  Future<Outcome> setOverride(
+      Requester requester, InstanceName name, InstanceStatus status, Sender caller) {
+    return changeStatus(requester, name, status, details -> details.withOverride(status, caller));
+  }
+
+  /** Removes the override; see {@link InstanceDetails#withoutOverride}. */
+  Future<Outcome> deleteOverride(
+      Requester requester, InstanceName name, InstanceStatus status, Sender caller) {
+    return changeStatus(
+        requester, name, status, details -> details.withoutOverride(status, caller));
+  }
+
+  private Future<Outcome> changeStatus(
+      Requester requester,
+      InstanceName name,
+      InstanceStatus status,
+      UnaryOperator<InstanceDetails> change) {
+    Supplier<Future<Outcome>> write =
+        () ->
+            updateDetails(requester, name, change)
+                .compose(outcome -> renewAfter(outcome, requester, name));
+    boolean returnsToService = status == InstanceStatus.UP || status == InstanceStatus.NO_OVERRIDE;
+    return returnsToService ? undrainThen(requester, name, write) : write.get();
+  }
+
+  /**
+   * Applies a change that returns an instance to service. Eureka lists show every drain as an
+   * override, so this first removes drains made through other APIs (G1). For an instance from
+   * another API, nothing else changes.
+   */
+  private Future<Outcome> undrainThen(
+      Requester requester, InstanceName name, Supplier<Future<Outcome>> change) {
+    return access
+        .requireWrite(requester, name)
+        .compose(allowed -> registry.read(requester, Consistency.LINEARIZABLE))
+        .compose(caughtUp -> access.resolve(requester, name))
+        .compose(
+            stored -> {
+              Instance instance = registry.view().instance(stored);
+              if (instance == null || !isDrainedThroughOtherApi(instance)) {
+                return change.get();
+              }
+              boolean isOwn = InstanceDetails.Summary.of(instance) != null;
+              return access
+                  .undrain(requester, stored)
+                  .compose(result -> isOwn ? change.get() : outcomeOf(result));
+            });
+  }
+
+  private static boolean isDrainedThroughOtherApi(Instance instance) {
+    InstanceDetails.Summary details = InstanceDetails.Summary.of(instance);
+    InstanceOverride control = instance.override();
+    boolean onlyByEureka =
+        details != null
+            && details.status() == Status.DRAINED
+            && (control == null || !control.drain());
+    return instance.status() == Status.DRAINED && !onlyByEureka;
+  }
+
+  private static Future<Outcome> outcomeOf(UndrainResult result) {
+    return result.remainingDrainReason().isEmpty()
+        ? Future.succeededFuture(Outcome.DONE)
+        : Future.failedFuture(
+            Exchange.error(Code.FAILED_PRECONDITION, result.remainingDrainReason()));
+  }
+
+  /** Adds or replaces metadata entries. They last until the instance's next registration. */
+  Future<Outcome> mergeMetadata(
+      Requester requester, InstanceName name, Map<String, String> entries) {
+    return update(
+            requester,
+            name,
+            own -> {
+              entries.forEach(own.metadata()::put);
+              return own;
+            })
+        .compose(outcome -> renewAfter(outcome, requester, name));
+  }
+
+  /**
+   * Renews the lease after a successful change, because Eureka counts a status or metadata update
+   * as a heartbeat.
+   */
+  private Future<Outcome> renewAfter(Outcome change, Requester requester, InstanceName name) {
+    if (change != Outcome.DONE) {
+      return Future.succeededFuture(change);
+    }
+    return access
+        .resolve(requester, name)
+        .compose(
+            stored -> {
+              Instance instance = registry.view().instance(stored);
+              return instance == null
+                  ? Future.succeededFuture(change)
+                  : access.renewLease(requester, instance.leaseId()).map(change);
+            });
+  }
+
+  private Future<Outcome> updateDetails(
+      Requester requester, InstanceName name, UnaryOperator<InstanceDetails> change) {
+    return update(requester, name, own -> change.apply(InstanceDetails.of(own)).writeTo(own));
+  }
+
+  private Future<Outcome> update(
+      Requester requester, InstanceName name, InstanceRegistrar.Update update) {
+    return withStoredName(
+        requester, name, stored -> access.update(requester, stored, update).map(Outcome::doneIf));
+  }
+
+  /**
+   * Runs an operation under the instance's stored name. After a miss, this member has caught up and
+   * may resolve the name to a different spelling, in which case the operation is retried.
+   */
+  private Future<Outcome> withStoredName(
+      Requester requester, InstanceName name, Function<InstanceName, Future<Outcome>> call) {
+    return access
+        .resolve(requester, name)
+        .compose(
+            tried ->
+                call.apply(tried)
+                    .compose(
+                        outcome ->
+                            outcome == Outcome.NOT_FOUND
+                                ? retryIfNameChanged(requester, name, tried, call)
+                                : Future.succeededFuture(outcome)));
+  }
+
+  private Future<Outcome> retryIfNameChanged(
+      Requester requester,
+      InstanceName name,
+      InstanceName tried,
+      Function<InstanceName, Future<Outcome>> call) {
+    return access
+        .resolve(requester, name)
+        .compose(
+            now -> now.equals(tried) ? Future.succeededFuture(Outcome.NOT_FOUND) : call.apply(now));
+  }
+}

@@ -1,0 +1,79 @@
+package io.mooring.catalogue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.client.internal.InstanceRecord;
+import io.mooring.client.internal.JsonText;
+import io.vertx.core.json.JsonObject;
+import java.util.Arrays;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The API through which a member registered an instance, and the details that this API keeps with
+ * it. They are stored in the value as {@link InstanceRecord#via} and its details.
+ */
+public final class InstanceOrigin {
+
+  /** The origin of an instance that wrote its own key. */
+  static final InstanceOrigin NONE = new InstanceOrigin("", new byte[0]);
+
+  private static final int SUMMARY_BYTES = 32;
+  private static final Pattern WORD = Pattern.compile("[a-z]{1,16}");
+
+  private final String via;
+
+  /** A UTF-8 JSON object that only the registering API understands; may be empty. */
+  private final byte[] json;
+
+  private volatile @Nullable Object summary;
+
+  private InstanceOrigin(String via, byte[] json) {
+    this.via = via;
+    this.json = json;
+  }
+
+  static InstanceOrigin of(InstanceRecord record) {
+    String via = record.via();
+    if (via.isEmpty() || !WORD.matcher(via).matches()) {
+      return NONE;
+    }
+    byte[] details = record.encodeDetails();
+    return new InstanceOrigin(via.intern(), details.length == 0 ? NONE.json : details);
+  }
+
+  InstanceOrigin withoutDetails() {
+    return json.length == 0 ? this : new InstanceOrigin(via, NONE.json);
+  }
+
+  /** Returns the name of the API, such as {@code api} for the JSON API. */
+  public String via() {
+    return via;
+  }
+
+  /** Returns the API-specific details. They are parsed on every call. */
+  public JsonObject details() {
+    return json.length == 0 ? new JsonObject() : JsonText.object(new String(json, UTF_8));
+  }
+
+  /** Returns a small, immutable summary of the {@link #details}, and caches it for later calls. */
+  public <T> T summary(Class<T> type, Function<JsonObject, T> summarize) {
+    Object known = summary;
+    if (type.isInstance(known)) {
+      return type.cast(known);
+    }
+    T made = summarize.apply(details());
+    summary = made;
+    return made;
+  }
+
+  /** Estimates the heap size of the details and their summary. */
+  int sizeBytes() {
+    return json.length == 0 ? 0 : json.length + SUMMARY_BYTES;
+  }
+
+  boolean sameAs(InstanceOrigin other) {
+    return via.equals(other.via) && Arrays.equals(json, other.json);
+  }
+}

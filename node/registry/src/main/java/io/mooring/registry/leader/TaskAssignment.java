@@ -1,0 +1,71 @@
+package io.mooring.registry.leader;
+
+import io.mooring.raft.RaftStatus;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/**
+ * Decides whether this member is responsible for a cluster-wide task, called a <em>duty</em>.
+ *
+ * <p>Normally the leader is responsible. During a rollout, however, the leader may be missing a
+ * flag. Each member therefore <em>offers</em> the duties that it can perform, and the {@link
+ * MemberSurvey} learns what the others offer. If the leader does not offer a duty, or cannot report
+ * its offers, the connected member with the lowest ID that offers it stands in. If members briefly
+ * disagree, both do the work, which is safe; see {@link LeaderTask}. Thread-safe.
+ */
+public final class TaskAssignment {
+
+  /** The duty of probing instances. A compatibility API's duty is named after that API. */
+  public static final String PROBES = "probes";
+
+  private final long memberId;
+  private final Supplier<RaftStatus> status;
+  private final Set<String> offered = ConcurrentHashMap.newKeySet();
+  private volatile Map<Long, Set<String>> offeredByOthers = Map.of();
+
+  public TaskAssignment(long memberId, Supplier<RaftStatus> status) {
+    this.memberId = memberId;
+    this.status = status;
+  }
+
+  /** Declares that this member can perform a duty. Call this during startup. */
+  public void offer(String duty) {
+    offered.add(duty);
+  }
+
+  Set<String> offered() {
+    return Set.copyOf(offered);
+  }
+
+  /**
+   * Replaces the known offers of the other members.
+   *
+   * @param byMemberId the offers of each connected member that has been queried; an empty set for a
+   *     member that cannot report them
+   */
+  void update(Map<Long, Set<String>> byMemberId) {
+    offeredByOthers = Map.copyOf(byMemberId);
+  }
+
+  /**
+   * Returns the Raft term if this member is responsible for the duty, and otherwise {@link
+   * LeaderTask#STANDING_BY}.
+   */
+  public long termIfResponsible(String duty) {
+    RaftStatus now = status.get();
+    boolean responsible = now.leaderId() == memberId || standsIn(duty, now.leaderId());
+    return responsible ? now.term() : LeaderTask.STANDING_BY;
+  }
+
+  private boolean standsIn(String duty, long leaderId) {
+    Map<Long, Set<String>> others = offeredByOthers;
+    Set<String> ofLeader = others.get(leaderId);
+    if (ofLeader == null || ofLeader.contains(duty) || !offered.contains(duty)) {
+      return false;
+    }
+    return others.entrySet().stream()
+        .noneMatch(other -> other.getKey() < memberId && other.getValue().contains(duty));
+  }
+}

@@ -1,0 +1,189 @@
+package io.mooring.diagnostics;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import io.mooring.api.error.WireError;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.internalpb.Command;
+import io.mooring.eventloop.ClientIdentity;
+import io.mooring.machine.Outcome;
+import io.mooring.raft.WriteTimes;
+import io.mooring.read.ReplyBuffer;
+import io.vertx.core.AsyncResult;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs each slow request and its cause. A fast request costs only a comparison. The server log
+ * limits the number of these lines. Thread-safe.
+ */
+public final class SlowRequestLog {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SlowRequestLog.class);
+
+  /** Longer keys are truncated in the log. */
+  private static final int MAX_KEY_BYTES = 128;
+
+  private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
+
+  private final long requestNs;
+  private final long readNs;
+  private final Consumer<SlowRequest> listener;
+
+  /**
+   * Creates a slow request log.
+   *
+   * @param requestNs the threshold for a request's total duration
+   * @param readNs the threshold for executing a read, once it is allowed to begin
+   */
+  public SlowRequestLog(long requestNs, long readNs) {
+    this(requestNs, readNs, request -> {});
+  }
+
+  /**
+   * Creates a slow request log with a listener.
+   *
+   * @param listener receives each slow request, on that request's event loop
+   */
+  public SlowRequestLog(long requestNs, long readNs, Consumer<SlowRequest> listener) {
+    this.listener = listener;
+    this.requestNs = requestNs;
+    this.readNs = readNs;
+  }
+
+  /** Logs a write if it was slow. */
+  public void write(
+      ClientIdentity client,
+      Command command,
+      long tookNs,
+      WriteTimes times,
+      AsyncResult<Outcome> result) {
+    if (tookNs > requestNs) {
+      WireError rejection = result.succeeded() ? result.result().rejection() : null;
+      SlowRequest slow =
+          new SlowRequest(
+              command.getBodyCase().toString(),
+              keyOf(command),
+              command.getSerializedSize(),
+              tookNs,
+              SlowRequest.Cause.ofWrite(tookNs, times),
+              times.describe(tookNs),
+              rejection == null ? describeResult(result) : "refused: " + rejection.text(),
+              nameOf(client));
+      report(slow);
+    }
+  }
+
+  /**
+   * Logs a range request if it was slow.
+   *
+   * @param tookNs the request's total duration
+   * @param readingNs the part of that duration after a current view became available
+   */
+  public void range(
+      ClientIdentity client,
+      RangeRequest request,
+      long tookNs,
+      long readingNs,
+      AsyncResult<ReplyBuffer> reply) {
+    if (isSlow(tookNs, readingNs)) {
+      read(
+          client, "RANGE", keys(request.getKey(), request.getRangeEnd()), tookNs, readingNs, reply);
+    }
+  }
+
+  /** Logs a read-only transaction if it was slow. The durations are as for {@link #range}. */
+  public void txn(
+      ClientIdentity client,
+      TxnRequest request,
+      long tookNs,
+      long readingNs,
+      AsyncResult<ReplyBuffer> reply) {
+    if (isSlow(tookNs, readingNs)) {
+      read(client, "read-only TXN", operations(request), tookNs, readingNs, reply);
+    }
+  }
+
+  private boolean isSlow(long tookNs, long readingNs) {
+    return tookNs > requestNs || readingNs > readNs;
+  }
+
+  private void read(
+      ClientIdentity client,
+      String kind,
+      String what,
+      long tookNs,
+      long readingNs,
+      AsyncResult<ReplyBuffer> reply) {
+    long waitingNs = tookNs - readingNs;
+    report(
+        new SlowRequest(
+            kind,
+            what,
+            reply.succeeded() ? reply.result().size() : 0,
+            tookNs,
+            waitingNs > readingNs ? SlowRequest.Cause.READ_INDEX : SlowRequest.Cause.READING,
+            ms(waitingNs) + " ms waiting for the read index, " + ms(readingNs) + " ms reading",
+            describeResult(reply),
+            nameOf(client)));
+  }
+
+  private void report(SlowRequest slow) {
+    LOG.warn(
+        "slow {} took {} ms: {}; {} bytes{}, {}; from {}",
+        slow.kind(),
+        ms(slow.tookNs()),
+        slow.stages(),
+        slow.bytes(),
+        slow.subject().isEmpty() ? "" : ", " + slow.subject(),
+        slow.ending(),
+        slow.client());
+    listener.accept(slow);
+  }
+
+  /** User names may contain line breaks. */
+  private static String nameOf(ClientIdentity client) {
+    return CONTROL.matcher(client.toString()).replaceAll("?");
+  }
+
+  private static String describeResult(AsyncResult<?> result) {
+    return result.succeeded() ? "succeeded" : "failed: " + result.cause().getMessage();
+  }
+
+  private static String keyOf(Command command) {
+    return switch (command.getBodyCase()) {
+      case PUT -> keys(command.getPut().getKey(), ByteString.EMPTY);
+      case DELETE_RANGE ->
+          keys(command.getDeleteRange().getKey(), command.getDeleteRange().getRangeEnd());
+      case TXN -> operations(command.getTxn());
+      default -> "";
+    };
+  }
+
+  private static String operations(TxnRequest txn) {
+    String size = (txn.getSuccessCount() + txn.getFailureCount()) + " operations";
+    return txn.getCompareCount() == 0
+        ? size
+        : size + ", " + keys(txn.getCompare(0).getKey(), ByteString.EMPTY);
+  }
+
+  private static String keys(ByteString key, ByteString rangeEnd) {
+    return rangeEnd.isEmpty()
+        ? "key " + text(key)
+        : "keys from " + text(key) + " to " + text(rangeEnd);
+  }
+
+  private static String text(ByteString key) {
+    return key.size() <= MAX_KEY_BYTES
+        ? '"' + TextFormat.escapeBytes(key) + '"'
+        : '"' + TextFormat.escapeBytes(key.substring(0, MAX_KEY_BYTES)) + "\"...";
+  }
+
+  private static long ms(long ns) {
+    return TimeUnit.NANOSECONDS.toMillis(ns);
+  }
+}

@@ -1,0 +1,34 @@
+package io.mooring.net.grpc;
+
+import io.mooring.eventloop.ClientIdentity;
+import io.mooring.net.vertx.NettyChannel;
+import io.netty.channel.Channel;
+import io.netty.util.AttributeKey;
+import io.vertx.core.http.HttpServerRequest;
+import org.jspecify.annotations.Nullable;
+
+/** Stores a client connection's {@link ClientIdentity} as a channel attribute. */
+public final class ClientIdentities {
+
+  private static final AttributeKey<ClientIdentity> KEY =
+      AttributeKey.valueOf(ClientIdentity.class.getName());
+
+  private ClientIdentities() {}
+
+  public static void attach(Channel channel, ClientIdentity holder) {
+    channel.attr(KEY).set(holder);
+  }
+
+  /**
+   * Returns a connection's holder, or {@link ClientIdentity#MEMBER} if it is not a connection to a
+   * client port.
+   */
+  public static ClientIdentity of(@Nullable Channel channel) {
+    ClientIdentity holder = channel == null ? null : channel.attr(KEY).get();
+    return holder == null ? ClientIdentity.MEMBER : holder;
+  }
+
+  public static ClientIdentity of(HttpServerRequest request) {
+    return of(NettyChannel.of(request.connection()));
+  }
+}

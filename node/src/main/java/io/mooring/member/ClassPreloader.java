@@ -1,0 +1,46 @@
+package io.mooring.member;
+
+import io.mooring.api.util.Threads;
+import io.mooring.base.Check;
+import io.mooring.member.datadir.Engines;
+import io.mooring.metrics.MetricsRegistrar;
+import io.mooring.net.grpc.EtcdApi;
+import io.vertx.core.json.Json;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Preloads, on a background thread, the slow-loading parts that a JVM's first startup doesn't need
+ * until later: native libraries, the API's protobuf descriptors, and the metrics and JSON
+ * libraries. Netty is excluded, because its classes initialize each other and two threads could
+ * deadlock.
+ */
+public final class ClassPreloader {
+
+  private ClassPreloader() {}
+
+  /**
+   * Starts the thread, which exits when it is done.
+   *
+   * @param logging completes when loggers may be created; SLF4J drops messages while another thread
+   *     is initializing it
+   */
+  public static Thread begin(String engine, String threadName, CompletableFuture<?> logging) {
+    Thread thread = Threads.daemon(threadName, () -> load(engine, logging));
+    thread.start();
+    return thread;
+  }
+
+  private static void load(String engine, CompletableFuture<?> logging) {
+    try {
+      Engines.find().provider(engine).warmUp();
+      MetricsRegistrar unused = new MetricsRegistrar();
+      unused.gauge("gauge", "", () -> 0);
+      unused.counter("counter_total", "", () -> 0);
+      logging.join();
+      Check.present(Json.CODEC, "no codec for JSON");
+      Check.that(!EtcdApi.METHODS.isEmpty(), "an API without methods");
+    } catch (RuntimeException | LinkageError e) {
+      // Startup will hit the same failure and report it.
+    }
+  }
+}

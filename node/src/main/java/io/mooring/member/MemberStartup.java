@@ -1,0 +1,436 @@
+package io.mooring.member;
+
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.PublishMember;
+import io.mooring.audit.AuditFile;
+import io.mooring.audit.Auditor;
+import io.mooring.auth.JwtKeys;
+import io.mooring.auth.Logins;
+import io.mooring.base.Limits;
+import io.mooring.base.MemberUrl;
+import io.mooring.base.MemoryUse;
+import io.mooring.base.OpenFiles;
+import io.mooring.base.StartupException;
+import io.mooring.catalogue.Catalogue;
+import io.mooring.config.CatalogueSettings;
+import io.mooring.config.DialectSettings;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.BlockingFutures;
+import io.mooring.eventloop.Periodic;
+import io.mooring.health.RegistryVerticle;
+import io.mooring.lease.LeaseVerticle;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.listeners.InternalListeners;
+import io.mooring.member.listeners.ListenAddresses;
+import io.mooring.member.peers.PeerMethods;
+import io.mooring.metrics.AuditMetrics;
+import io.mooring.metrics.DnsMetrics;
+import io.mooring.metrics.LoginMetrics;
+import io.mooring.net.grpc.GrpcStats;
+import io.mooring.net.http.ClientListener;
+import io.mooring.net.http.ClientListener.Traffic;
+import io.mooring.net.http.ClientServer;
+import io.mooring.net.http.OptionalTls;
+import io.mooring.registry.dns.DnsServer;
+import io.mooring.registry.dns.LabelFile;
+import io.mooring.service.call.CredentialCache;
+import io.mooring.service.call.PasswordSync;
+import io.vertx.core.Future;
+import io.vertx.core.VerticleBase;
+import io.vertx.core.net.SocketAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts a member, and defines the order of its startup and shutdown. Blocks.
+ *
+ * <h2>Startup</h2>
+ *
+ * <ol>
+ *   <li>{@link OpenedMember} starts the threads and opens the files, after a {@link StartupRepair}
+ *       if they are corrupt.
+ *   <li>{@link MemberCore} listens for the other members, and Raft begins to replay its log.
+ *   <li>{@link LeaseVerticle} starts logging whether there is a leader.
+ *   <li>{@link DnsServer} listens. It responds with SERVFAIL until the catalog is loaded.
+ *   <li>The metrics URLs open, and report the member as alive but not ready, as in etcd.
+ *   <li>The member waits for the replay to finish, which may need a quorum.
+ *   <li>The {@link Catalogue} begins to load in the background.
+ *   <li>The member publishes its name and client URLs. If it joined automatically, it waits until
+ *       it is a voter.
+ *   <li>The {@link BackgroundTasks} start, and the member accepts requests that others forward to
+ *       the leader. It copies the recent instance departures from the other members.
+ *   <li>{@link PasswordSync} fetches the passwords that the others have verified.
+ *   <li>{@link Hooks#beforeClients} runs, which is where the server warms up.
+ *   <li>{@link ClientServer} opens the client ports, and the member tells the others.
+ *   <li>{@link RegistryVerticle} starts applying overrides and running health checks.
+ * </ol>
+ *
+ * <p>A new leader starts the leases' TTLs only once some member has its client ports open. A slow
+ * startup therefore doesn't use up any lease's TTL, and a leader that is stuck before its own ports
+ * open still renews and expires leases for the other members' clients.
+ *
+ * <p>A registry must serve its service lists without a quorum (G5). If a member with a DNS or
+ * compatibility API listener restarts and finds no leader, it loads the catalog and opens its
+ * client ports before step 6, and responds like any member that has lost its leader.
+ *
+ * <h2>Shutdown</h2>
+ *
+ * <ol>
+ *   <li>A leader transfers leadership.
+ *   <li>Health checks stop.
+ *   <li>The member tells the others that its client ports are closing, which starts the grace
+ *       period for its Eureka and Consul clients (G2), and closes them.
+ *   <li>Every HTTP/2 connection gets a GOAWAY. This happens before any stream is closed, so a
+ *       client cannot reopen a stream on this member or authenticate with this process.
+ *   <li>Backups, hashes, defragmentations and blocking queries end immediately.
+ *   <li>Other requests get 7 s to finish. As soon as an event loop has none left, its watches,
+ *       keepalive streams, locks and campaigns fail with a status that clients retry.
+ *   <li>The remaining components close in the reverse of their startup order, Raft and the files
+ *       last.
+ * </ol>
+ */
+final class MemberStartup {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
+
+  private final OpenedMember opened;
+  private final MemberCore core;
+  private final NodeConfig config;
+  private final Loops loops;
+  private final StartedParts parts;
+
+  private MemberStartup(MemberCore core, StartedParts parts) {
+    this.opened = core.opened;
+    this.core = core;
+    this.config = opened.config;
+    this.loops = opened.loops;
+    this.parts = parts;
+  }
+
+  /**
+   * Starts a member in the given host, and waits until it is serving.
+   *
+   * @param checked called once on this thread, before the Raft log is replayed
+   * @throws StartupException if the member cannot start; nothing is left open
+   */
+  static RunningMember run(NodeConfig config, Host host, Consumer<OpenedMember> checked) {
+    MemberTls tls = MemberTls.open(config);
+    ListenAddresses.checkFree(config);
+    JwtKeys tokenKeys = Logins.readKeys(config.auth());
+    OpenedMember opened = OpenedMember.open(config, host, tls);
+    StartedParts parts = new StartedParts(opened);
+    try {
+      checked.accept(opened);
+      opened.storage.engineEvents().logFormat(opened.storage.engine());
+      Auditor.Log auditLog = openAuditLog(opened, parts);
+      return new MemberStartup(opened.join(), parts).serve(tokenKeys, auditLog);
+    } catch (EtcdException e) {
+      parts.undoStart();
+      opened.afterFailedStart();
+      throw new StartupException("startup aborted: " + e.getMessage());
+    } catch (RuntimeException | LinkageError e) {
+      opened.fatal.record(e);
+      parts.undoStart();
+      throw e;
+    }
+  }
+
+  private RunningMember serve(@Nullable JwtKeys tokenKeys, Auditor.@Nullable Log auditLog) {
+    CorruptionReporter corruption = new CorruptionReporter(core);
+    parts.add("stopping corruption reporting", corruption::stop);
+    parts.add("stopping requests to former members", MembershipWiring.announce(core));
+
+    GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
+    Catalogue catalogue = newCatalogue(); // starts no thread yet
+    LeaseVerticle<BackgroundTasks> leaseVerticle =
+        BackgroundTasks.verticle(core, catalogue, calls::failedCalls);
+    deploy(leaseVerticle, "the lease clock");
+    BackgroundTasks background = leaseVerticle.tasks();
+
+    Logins logins = startLogins(tokenKeys);
+    parts.add("stopping the authentication threads", logins::close);
+    CredentialCache passwords = new CredentialCache(core.raft(), logins.passwords());
+    LoginMetrics.register(opened.metrics, logins, passwords);
+    parts.add("closing the catalog", catalogue::close);
+    DnsServer dns = servesDns() ? startDns(catalogue) : null;
+    ClientApi api =
+        new ClientApi(core, background, calls, logins, passwords, catalogue, dns, auditLog);
+    InternalListeners metrics =
+        OpenedMember.startMetricsListeners(
+            background.loop, config, opened.tls, api.metricsHandler(background.loop));
+    closeLater("closing the metrics listeners", metrics::close);
+
+    List<Integer> clientPorts;
+    if (hasRegistryListeners() && MissingQuorumDetector.await(core)) {
+      LOG.warn(
+          "no leader yet; serving registry reads from this member's local state, which may be"
+              + " stale");
+      startCatalogue(catalogue);
+      sharePasswords(passwords);
+      clientPorts = listenForClients(api);
+      awaitReplay(logins);
+      joinCluster(background, api);
+    } else {
+      awaitReplay(logins);
+      startCatalogue(catalogue);
+      joinCluster(background, api);
+      sharePasswords(passwords);
+      opened.host.hooks().beforeClients(core.raft()::othersCanServe);
+      clientPorts = listenForClients(api);
+    }
+    background.replicaTasks.leases().clientPortsOpened();
+    corruption.start();
+    RegistryVerticle registry = api.registry().verticle();
+    deploy(registry, "health checks");
+    return new RunningMember(core, parts, background.replicaTasks, registry, dns, clientPorts);
+  }
+
+  private void deploy(VerticleBase verticle, String name) {
+    loops.deploy(verticle, name);
+    parts.add("stopping " + name, () -> loops.undeploy(verticle, name));
+  }
+
+  private boolean servesDns() {
+    return config.dns().listen() != null;
+  }
+
+  private void awaitReplay(Logins logins) {
+    opened.awaitServing();
+    core.apply().sendTokensTo(logins.tokens()::issued); // skips the old tokens in the replayed log
+  }
+
+  private void startCatalogue(Catalogue catalogue) {
+    if (config.catalogue().enabled()) {
+      catalogue.start(core.apply()::addEventSink);
+    }
+  }
+
+  /**
+   * Publishes this member's attributes, waits for any automatic promotion, and prepares it to act
+   * as leader.
+   */
+  private void joinCluster(BackgroundTasks background, ClientApi api) {
+    publish();
+    MembershipWiring.awaitPromotion(core);
+    BlockingFutures.awaitWithoutLimit(
+        opened.fatal.failOnFatalError(opened.storage.directories().flush(loops.caller())),
+        "saving the data directory IDs");
+    background.replicaTasks.leases().startTtlsWhen(this::anyMemberServes);
+    background.serve();
+    core.network()
+        .leaderRequests()
+        .open(
+            core.raft(), background.replicaTasks.leases(), api.clusterService(), api.joinService());
+    core.network().peers().serve(PeerMethods.INQUIRE, api::handlePeerQuery);
+    if (config.catalogue().enabled()) {
+      // Wait, because the next member may restart as soon as this one is ready.
+      BlockingFutures.awaitWithoutLimit(
+          opened.fatal.failOnFatalError(api.registry().departures().pull(loops.caller())),
+          "fetching the recent departures");
+    }
+  }
+
+  private boolean anyMemberServes() {
+    return loops.connections().listening()
+        || connectedMembers().stream().anyMatch(core.network()::servesClients);
+  }
+
+  /** Without such listeners, the client ports stay closed until there is a quorum, as in etcd. */
+  private boolean hasRegistryListeners() {
+    return config.catalogue().enabled() && (servesDns() || !config.dialects().isEmpty());
+  }
+
+  /** Opens the client listeners, and returns the bound ports except those of compatibility APIs. */
+  private List<Integer> listenForClients(ClientApi api) {
+    List<ClientListener> listeners = clientListeners();
+    loops.connections().applyOpenFileLimit(reservedFiles());
+    loops.connections().setShares(opened.shares);
+    // Do this before binding: after a restart, all clients connect as soon as the first event loop
+    // listens.
+    loops
+        .connections()
+        .setClientPorts(listeners.stream().map(each -> each.address().port()).toList());
+    ClientServer clients =
+        BlockingFutures.await(
+            ClientServer.start(
+                loops.vertx(),
+                listeners,
+                loops.clientLoops(),
+                loops.connections(),
+                api::handlersOf),
+            "listening for clients");
+    closeLater("closing the client listeners", clients::stop);
+    core.network().peers().setClientPortsOpen(true);
+    parts.add("announcing the shutdown", () -> core.network().peers().setClientPortsOpen(false));
+    loops.connections().setClientPorts(clients.ports()); // now including the ephemeral ports
+    return clients.ports().subList(0, clients.ports().size() - config.dialects().size());
+  }
+
+  /** Returns the number of file descriptors to reserve for the engine, DNS and probes. */
+  private long reservedFiles() {
+    // Two stores are open while a snapshot is being loaded, and peers can request probes too.
+    return 2L * opened.storage.maxEngineFiles()
+        + (servesDns() ? Limits.DNS_CONNECTIONS + Limits.DNS_ADDRESSES : 0)
+        + (config.catalogue().probedNetworks().isEmpty() ? 0 : 2 * OpenFiles.MAX_PROBES);
+  }
+
+  private void closeLater(String closing, Supplier<Future<?>> close) {
+    parts.add(closing, () -> BlockingFutures.await(close.get(), closing));
+  }
+
+  private static Auditor.@Nullable Log openAuditLog(OpenedMember opened, StartedParts parts) {
+    Path path = opened.config.audit().file();
+    if (path == null) {
+      return null;
+    }
+    AuditFile file =
+        AuditFile.open(
+            path,
+            opened.ledger.account(MemoryUse.AUDIT),
+            System::currentTimeMillis,
+            opened.host.threadPrefix() + "audit");
+    parts.add("closing the audit log", file::close);
+    AuditMetrics.register(opened.metrics, file);
+    return new Auditor.Log(file, opened.config.audit().leasedKeys());
+  }
+
+  private Catalogue newCatalogue() {
+    CatalogueSettings settings = config.catalogue();
+    Catalogue catalogue =
+        new Catalogue(
+            new Catalogue.Settings(
+                settings.sources(),
+                opened.ledger.account(MemoryUse.CATALOGUE).capacityBytes(),
+                settings.orphanRetentionNs()),
+            opened.ledger.account(MemoryUse.EVENTS),
+            core.apply()::view,
+            opened.clock::unixMs,
+            opened.host.threadPrefix() + "catalogue");
+    opened.ledger.lendIdle(MemoryUse.CATALOGUE, () -> catalogue.view().bytes());
+    return catalogue;
+  }
+
+  private DnsServer startDns(Catalogue catalogue) {
+    DataDirectory directory = opened.storage.directory();
+    LabelFile labels =
+        new LabelFile(
+            directory.dnsLabels(), directory::replace, opened.host.threadPrefix() + "dns-labels");
+    DnsServer server;
+    try {
+      server =
+          DnsServer.start(
+              config.dns(),
+              catalogue,
+              () -> core.apply().view().auth().enabled(),
+              labels,
+              opened.ledger,
+              opened.host.threadPrefix() + "dns");
+    } catch (RuntimeException | LinkageError e) {
+      labels.close(); // otherwise the DNS server closes it
+      throw e;
+    }
+    parts.add("closing the DNS server", server::close);
+    DnsMetrics.register(opened.metrics, server.meter());
+    return server;
+  }
+
+  private Logins startLogins(@Nullable JwtKeys tokenKeys) {
+    Logins.Clocks clocks = new Logins.Clocks(opened.clock::nowNs, opened.clock::unixMs);
+    return Logins.start(
+        config.auth(),
+        tokenKeys,
+        opened.host.resources(),
+        opened.ledger,
+        core.raft(),
+        opened.readers,
+        clocks,
+        opened.fatal);
+  }
+
+  /**
+   * Starts sharing verified passwords with peers. Waits until the first round finishes or times
+   * out, because the next member may be stopped as soon as this one is ready.
+   */
+  private void sharePasswords(CredentialCache passwords) {
+    core.network().servePasswords(passwords);
+    PasswordSync sync =
+        new PasswordSync(
+            passwords,
+            () -> core.raft().view().auth(),
+            this::connectedMembers,
+            core.network()::passwordsVersion,
+            core.network()::passwords);
+    Future<Void> fetched =
+        Future.future(done -> loops.peer().execute(() -> sync.run().onComplete(done)));
+    BlockingFutures.awaitWithoutLimit(
+        opened.fatal.failOnFatalError(fetched), "fetching the verified passwords");
+    Periodic rounds = Periodic.of(loops.peer(), PasswordSync.PERIOD_NS, sync::run);
+    rounds.start();
+    parts.add("stopping the password cache requests", rounds::stop);
+  }
+
+  private List<Long> connectedMembers() {
+    return core.raft().view().members().list().stream()
+        .map(Member::getID)
+        .filter(memberId -> core.network().connectedNs(memberId) >= 0)
+        .toList();
+  }
+
+  private List<ClientListener> clientListeners() {
+    List<URI> http = config.urls().listenHttp();
+    List<ClientListener> listeners = new ArrayList<>();
+    for (List<URI> urls : ListenAddresses.byAddress(config.urls().listenClient())) {
+      listeners.add(clientListener(urls, http.isEmpty() ? Traffic.ALL : Traffic.GRPC, ""));
+    }
+    for (List<URI> urls : ListenAddresses.byAddress(http)) {
+      listeners.add(clientListener(urls, Traffic.HTTP, ""));
+    }
+    for (DialectSettings dialect : config.dialects()) {
+      listeners.add(clientListener(List.of(dialect.listen()), Traffic.HTTP, dialect.name()));
+    }
+    return listeners;
+  }
+
+  /**
+   * Returns the listener for the URLs that share one address, which may be plaintext, TLS or both.
+   */
+  private ClientListener clientListener(List<URI> urls, Traffic traffic, String dialect) {
+    SocketAddress address = ListenAddresses.of(urls.get(0));
+    boolean secure = urls.stream().anyMatch(MemberUrl::isSecure);
+    boolean both = secure && !urls.stream().allMatch(MemberUrl::isSecure);
+    if (both) {
+      loops.acceptor().addOptionalTlsAddress(new OptionalTls(address, opened.tls.clients()));
+    }
+    return new ClientListener(
+        address,
+        traffic,
+        (int) Math.min(Integer.MAX_VALUE, config.limits().maxConcurrentStreams()),
+        opened.host.resources().streamWindowBytes(),
+        secure ? opened.tls.clients() : null,
+        both,
+        dialect);
+  }
+
+  /** Publishes this member's name and client URLs to the cluster. */
+  private void publish() {
+    PublishMember attributes =
+        PublishMember.newBuilder()
+            .setId(opened.info.memberId())
+            .setName(config.name())
+            .addAllClientUrls(config.urls().advertiseClient().stream().map(URI::toString).toList())
+            .build();
+    Command command = Command.newBuilder().setPublishMember(attributes).build();
+    Future<Void> published = AttributePublisher.propose(loops.caller(), core.raft(), command);
+    BlockingFutures.awaitWithoutLimit(
+        opened.fatal.failOnFatalError(published), "publishing member attributes");
+  }
+}

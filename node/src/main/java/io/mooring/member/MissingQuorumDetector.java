@@ -1,0 +1,69 @@
+package io.mooring.member;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.eventloop.BlockingFutures;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.View;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.RaftStatus;
+import io.vertx.core.Promise;
+
+/**
+ * Detects that a starting member has state worth serving but no leader. A member that has never
+ * served has no such state: its empty service lists would overwrite its clients' cached copies.
+ */
+final class MissingQuorumDetector {
+
+  /** Members that start together elect a leader within this many election timeouts. */
+  private static final int ELECTION_TIMEOUTS = 3;
+
+  private final Loop loop;
+  private final Consensus consensus;
+  private final long memberId;
+  private final long electionTimeoutNs;
+  private final Promise<Boolean> missing = Promise.promise();
+
+  private MissingQuorumDetector(MemberCore core) {
+    this.loop = core.loops().caller();
+    this.consensus = core.raft();
+    this.memberId = core.opened.info.memberId();
+    this.electionTimeoutNs = core.opened.config.timing().electionTimeoutNs();
+  }
+
+  /**
+   * Blocks until the member has replayed its Raft log and timed out waiting for a leader.
+   *
+   * @return true in that case; false as soon as it has a leader or startup is aborted
+   */
+  static boolean await(MemberCore core) {
+    MissingQuorumDetector quorum = new MissingQuorumDetector(core);
+    quorum.loop.execute(quorum::start);
+    return BlockingFutures.awaitWithoutLimit(
+        core.opened.fatal.failOnFatalError(quorum.missing.future()), "replaying the Raft log");
+  }
+
+  private void start() {
+    consensus.linearizable(loop, Long.MAX_VALUE).onComplete(ended -> missing.tryComplete(false));
+    check(0);
+  }
+
+  private void check(int timeoutsWithoutLeader) {
+    if (missing.future().isComplete()) {
+      return;
+    }
+    boolean waitsForLeader = isReplayedWithoutLeader();
+    if (waitsForLeader && timeoutsWithoutLeader == ELECTION_TIMEOUTS) {
+      missing.complete(true);
+    } else {
+      loop.timer(electionTimeoutNs, () -> check(waitsForLeader ? timeoutsWithoutLeader + 1 : 0));
+    }
+  }
+
+  private boolean isReplayedWithoutLeader() {
+    RaftStatus status = consensus.status();
+    View view = consensus.view();
+    Member self = view.members().get(memberId);
+    boolean hasServed = self != null && self.getClientURLsCount() > 0;
+    return hasServed && status.leaderId() == 0 && view.appliedIndex() >= status.commitIndex();
+  }
+}

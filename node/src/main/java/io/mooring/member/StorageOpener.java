@@ -1,0 +1,328 @@
+package io.mooring.member;
+
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineState;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.transfer.TransferSource;
+import io.mooring.base.FileStore;
+import io.mooring.base.StartupException;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.BlockingFutures;
+import io.mooring.eventloop.FatalHandler;
+import io.mooring.eventloop.Loop;
+import io.mooring.log.LogConfig;
+import io.mooring.log.LogException;
+import io.mooring.log.RealFileStore;
+import io.mooring.log.SegmentLog;
+import io.mooring.member.bootstrap.AutoBootstrap;
+import io.mooring.member.bootstrap.Bootstrap;
+import io.mooring.member.bootstrap.ClusterProbe;
+import io.mooring.member.bootstrap.CopyCheck;
+import io.mooring.member.bootstrap.EtcdDirectory;
+import io.mooring.member.bootstrap.ForcedCluster;
+import io.mooring.member.bootstrap.RestoreCheck;
+import io.mooring.member.datadir.ConfiguredEngine;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DirectoryFile;
+import io.mooring.member.datadir.Engines;
+import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.Identity;
+import io.mooring.member.datadir.MemberFolder;
+import io.mooring.member.datadir.OfflineDirectory;
+import io.mooring.member.datadir.Syncs;
+import io.mooring.member.listeners.InternalListeners;
+import io.mooring.member.listeners.StartupProbes;
+import io.mooring.raft.InitialEntries;
+import io.mooring.raft.Recovery;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens the data directory, the engine and the Raft log, and combines them into a {@link
+ * MemberStorage}. They are opened together because they must be consistent: for example, the engine
+ * must not be ahead of the log. If a step fails, everything opened so far is closed.
+ */
+final class StorageOpener {
+
+  private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
+
+  private final NodeConfig config;
+  private final Host host;
+  private final ConfiguredEngine configured;
+  private final DataDirectory directory;
+  private final EngineEvents engineEvents;
+  private final StartupVerifier verification;
+  private final PinRegistry pins = new PinRegistry();
+
+  // Must be closed on failure.
+  private @Nullable MvccEngine openEngine;
+  private @Nullable SegmentLog openLog;
+
+  /** An engine and a Raft log that are consistent with each other. */
+  private record Store(MvccEngine engine, SegmentLog log) {}
+
+  /** Opens the data directory, whose existing store belongs to the {@code storedEngine} engine. */
+  private StorageOpener(
+      NodeConfig config,
+      Host host,
+      ConfiguredEngine configured,
+      ConfiguredEngine storedEngine,
+      Identity identity,
+      FatalHandler fatal) {
+    this.config = config;
+    this.host = host;
+    this.configured = configured;
+    this.engineEvents = new EngineEvents(fatal);
+    this.directory =
+        DataDirectory.open(
+            config.dataDir(),
+            storedEngine.format(identity),
+            config.disk().walDir(),
+            Syncs.of(config.disk().syncs()));
+    this.verification = new StartupVerifier(directory.root(), host.closing());
+  }
+
+  /**
+   * Opens the data directory, engine and Raft log, and checks that they are consistent. If the
+   * configured engine differs from the directory's, the store is converted.
+   *
+   * @param discovery finds the other members on first startup, if discovery is configured
+   * @param probe queries the other members on first startup
+   * @param automatic replaces both of those if initial-cluster-state is auto or join
+   * @param listenForProbes opens the metrics URLs during a conversion or a long verification
+   * @param files the thread that preallocates Raft log segments
+   * @param fatal called when the engine fails in the background; also records corruption
+   * @throws StartupException if a file or setting is unusable, which it names; nothing is left open
+   */
+  static MemberStorage open(
+      NodeConfig given,
+      Host host,
+      UnaryOperator<NodeConfig> discovery,
+      ClusterProbe probe,
+      AutoBootstrap automatic,
+      Function<StartupProbes, InternalListeners> listenForProbes,
+      Loop files,
+      MemberFatalHandler fatal) {
+    FormatFile stored = MemberFolder.format(given.dataDir());
+    EtcdDirectory.check(given, stored == null);
+    Engines engines = Engines.find();
+    MemberMemory memory = MemberMemory.of(given, host.resources(), engines.configure(given));
+    ConfiguredEngine configured = memory.engine();
+    boolean converts = stored != null && !stored.engine().equals(configured.provider().name());
+    ConfiguredEngine storedEngine =
+        stored != null && converts
+            ? MemberMemory.of(
+                    given,
+                    host.resources(),
+                    engines.configureConversionSource(stored.engine(), given))
+                .engine()
+            : configured;
+
+    // The identity comes from the settings only on first startup, and from the directory after
+    // that.
+    Identity owner = stored == null ? null : stored.identity();
+    NodeConfig config = owner == null ? discovery.apply(given) : given;
+    Bootstrap bootstrap;
+    if (owner != null) {
+      bootstrap = Bootstrap.forRestart(owner);
+    } else {
+      bootstrap = config.cluster().auto() ? automatic.begin() : Bootstrap.of(config, probe);
+    }
+
+    StorageOpener start =
+        new StorageOpener(config, host, configured, storedEngine, bootstrap.identity(), fatal);
+    fatal.recordIn(start.directory);
+    InternalListeners probes = null;
+    try {
+      Store store;
+      if (converts) {
+        EngineConversion conversion =
+            new EngineConversion(storedEngine.provider().name(), configured, host);
+        probes = listenForProbes.apply(new StartupProbes("storage", conversion::progress));
+        store = start.openConverted(storedEngine, conversion, files);
+      } else {
+        store = start.openUnchanged(listenForProbes, files);
+      }
+      RestoreCheck.check(config, store.log, store.engine);
+      DirectoryFileWriter directories = new DirectoryFileWriter(start.directory, files);
+      boolean forced = start.establishCluster(store, bootstrap, owner, directories.file());
+      if (owner != null && hasCommittedNothing(store)) {
+        bootstrap =
+            config.cluster().auto()
+                ? automatic.resume(owner)
+                : Bootstrap.rejoin(discovery.apply(config), probe, owner);
+      }
+      start.recordStart(directories, forced);
+      return new MemberStorage(
+          host,
+          memory,
+          bootstrap,
+          start.directory,
+          directories,
+          store.log,
+          store.engine,
+          start.engineEvents,
+          start.pins,
+          start.verification);
+    } catch (IOException | LogException | EngineException e) {
+      fatal.record(e);
+      start.close();
+      throw new StartupException("data-dir: " + start.directory.root() + ": " + e.getMessage());
+    } catch (AutoBootstrap.RemovedException e) {
+      throw start.closeAsRemoved(e);
+    } catch (RuntimeException | LinkageError e) {
+      fatal.record(e);
+      start.close();
+      throw e;
+    } finally {
+      if (probes != null) {
+        BlockingFutures.await(probes.close(), "closing the health check listeners");
+      }
+    }
+  }
+
+  private Store openUnchanged(
+      Function<StartupProbes, InternalListeners> listenForProbes, Loop files) throws IOException {
+    FileStore logFiles = settleFiles();
+    long storeBytes = directory.engines().liveBytes();
+    MvccEngine engine =
+        verification.open(configured, engineConfig(storeBytes), storeBytes, listenForProbes);
+    openEngine = engine;
+    return new Store(engine, openLog(logFiles, engine.state(), files));
+  }
+
+  private Store openConverted(
+      ConfiguredEngine storedEngine, EngineConversion conversion, Loop files) throws IOException {
+    FileStore logFiles = settleFiles();
+    EngineConfig engineConfig = engineConfig(directory.engines().liveBytes());
+    // A store that is too large to load is converted directly from its files.
+    TransferSource source =
+        storedEngine.provider() instanceof TransferSource.Provider saved
+            ? saved.oversizedStore(engineConfig)
+            : null;
+    if (source == null) {
+      openEngine = verification.openVerified(storedEngine, engineConfig); // never copy corrupt data
+      source = EngineConversion.sourceOf(openEngine);
+    }
+    SegmentLog log = openLog(logFiles, source.state(), files);
+    openEngine = null; // the conversion closes it
+    MvccEngine converted = conversion.run(directory, source, engineEvents, pins);
+    openEngine = converted;
+    return new Store(converted, log);
+  }
+
+  /** Determines which engine directory is live, and returns the Raft log's file store. */
+  private FileStore settleFiles() throws IOException {
+    if (directory.format().corruptionMarker() != null) {
+      throw DataDirectory.error(
+          directory.root(), "another process has just marked it as corrupted");
+    }
+    LogConfig logConfig = logConfig(directory, host);
+    FileStore logFiles = logFiles(directory, config, host);
+    SegmentLog.checkOwner(logFiles, logConfig);
+    directory.engines().recover(SegmentLog.lastRestartPoint(logFiles, logConfig));
+    return logFiles;
+  }
+
+  private EngineConfig engineConfig(long storeBytes) throws IOException {
+    long heapBytes = host.resources().heapBytes();
+    return EngineConfig.of(directory.engines().live(), engineEvents, pins, storeBytes, heapBytes);
+  }
+
+  private SegmentLog openLog(FileStore logFiles, EngineState state, Loop files) throws IOException {
+    LogConfig logConfig = logConfig(directory, host);
+    SegmentLog log =
+        directory.fresh() && !SegmentLog.exists(logFiles)
+            ? SegmentLog.create(logFiles, logConfig, files)
+            : SegmentLog.open(logFiles, logConfig, files, state.appliedIndex());
+    openLog = log;
+    Recovery.check(log, state);
+    return log;
+  }
+
+  static LogConfig logConfig(DataDirectory directory, Host host) {
+    Identity owner = directory.format().identity();
+    return LogConfig.of(owner.clusterId(), owner.memberId(), new SecureRandom()::nextLong)
+        .withSegmentBytes(host.logSegmentBytes());
+  }
+
+  static FileStore logFiles(DataDirectory directory, NodeConfig config, Host host)
+      throws IOException {
+    return host.hooks().logFiles(new RealFileStore(directory.log(), config.disk().syncs()));
+  }
+
+  /**
+   * Writes a new cluster's first entries, or checks that existing data may rejoin its cluster.
+   *
+   * @param owner null on first startup
+   * @return whether this startup forced a new cluster
+   */
+  private boolean establishCluster(
+      Store store, Bootstrap bootstrap, @Nullable Identity owner, DirectoryFile file)
+      throws IOException {
+    boolean forced = false;
+    if (bootstrap.bootstrapEntry() != null) {
+      InitialEntries.bootstrap(store.log, bootstrap.bootstrapEntry());
+    } else if (owner != null) {
+      forced =
+          ForcedCluster.atStart(config, directory, file.previousStart(), store.log, store.engine);
+      CopyCheck.check(config, owner.memberId(), file, store.log, store.engine);
+    }
+    return forced;
+  }
+
+  private static boolean hasCommittedNothing(Store store) {
+    return store.engine.state().appliedIndex() == 0 && store.log.commitIndex() == 0;
+  }
+
+  private void recordStart(DirectoryFileWriter directories, boolean forced) throws IOException {
+    if (!config.disk().syncs()) {
+      LOG.warn(
+          "unsafe-no-fsync: a power failure can lose acknowledged writes and corrupt this member;"
+              + " never use this setting in production");
+    }
+    if (!config.rules().movedFrom().isEmpty()) {
+      LOG.warn(
+          "moved-from is only needed for one startup; remove it from the settings, because it"
+              + " disables the check for copies of that member's data directory");
+    }
+    directory.completeStartup();
+    directory.warnIfShared();
+    directories.started(CopyCheck.location(config), config.rules().forceNewCluster(), forced);
+  }
+
+  /**
+   * Closes everything and returns the startup error. A member with no entries also discards its
+   * identity.
+   */
+  private RuntimeException closeAsRemoved(AutoBootstrap.RemovedException removed) {
+    boolean empty = openLog != null && openLog.last().index() == 0;
+    close();
+    if (!empty) {
+      return removed;
+    }
+    OfflineDirectory.discardMember(directory.root());
+    return new StartupException(
+        ExclusionHandler.removedWhileJoiningMessage(directory.format().identity().memberId()));
+  }
+
+  private void close() {
+    CloseSequence closing = new CloseSequence();
+    SegmentLog log = openLog;
+    if (log != null) {
+      closing.then("closing the Raft log", () -> log.close(false));
+    }
+    if (openEngine != null) {
+      closing.then("closing the engine", openEngine::close);
+    }
+    closing.then(
+        "releasing the data directory", () -> MemberStorage.release(verification, directory));
+  }
+}

@@ -1,0 +1,442 @@
+package io.mooring.lease;
+
+import com.google.protobuf.TextFormat;
+import io.mooring.base.Check;
+import io.mooring.eventloop.Clock;
+import io.mooring.lease.LeaseKeys.Group;
+import io.mooring.lease.LeaseKeys.Share;
+import io.mooring.lease.LeaseKeys.Summary;
+import io.mooring.outage.DeferralPolicy;
+import io.mooring.outage.DeferralPolicy.History;
+import io.mooring.outage.DeferralPolicy.Kind;
+import io.mooring.outage.FailureRatio;
+import io.mooring.outage.GuardedPrefix;
+import io.mooring.outage.OutageHistory;
+import it.unimi.dsi.fastutil.longs.LongArrayList;
+import it.unimi.dsi.fastutil.objects.ObjectArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The lease side of the expiry guard. It tracks the leases that have missed their renewals, and
+ * what {@link DeferralPolicy} needs to know about them. It does nothing until it is {@linkplain
+ * #enable enabled}. A lease whose expiry is deferred is <i>held</i>, and a late renewal can still
+ * save it.
+ *
+ * <pre>
+ *             renewed on time             a quarter of                deadline passes, and
+ *             for half a TTL              the TTL is left             the policy defers expiry
+ *   ordinary ────────────────► regular ───────────────► running out ─────────────────► held
+ *      ▲                                                      │                          │
+ *      └────────────────────────── renewed ───────────────────┴──────────────────────────┘
+ * </pre>
+ *
+ * <p>Clients renew after a third of the TTL, so a healthy lease never starts running out, and an
+ * outage is detected before its first lease expires. For example, suppose that 3,000 of 10,000
+ * instances with a 60 s TTL lose their network. When the first lease reaches its deadline, 2,250
+ * have less than 15 s left. A {@link FailureRatio} decides whether that is too many, either among
+ * all leases or under a {@link GuardedPrefix}.
+ *
+ * <p>Any lease can be running out, but only regular ones count toward the loss, because some
+ * leases, such as those of Kubernetes Events, are meant to expire. A lease's {@link Kind} depends
+ * on its keys, which are read when it starts running out and again while it is held. A lease whose
+ * keys are unknown is not held.
+ *
+ * <p>Owned by {@link Lessor}, and confined to its event loop.
+ */
+final class ExpiryGuard {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ExpiryGuard.class);
+
+  /** Minimum interval between reviews of the deferrals, and between batches of routine lookups. */
+  private static final long REVIEW_NS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** A held lease's keys are reread at this age, because its client may have acquired a lock. */
+  private static final long KEYS_MAX_AGE_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /**
+   * How long a lease that was {@linkplain RunningOutLease#noticedLate noticed late} may wait for
+   * its key lookup.
+   */
+  private static final long KEYS_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
+
+  private final Clock clock;
+  private final DeadlineQueue queue;
+  private final LeaseMeter meter;
+
+  /** Null while the guard is disabled, in which case no lease becomes regular. */
+  private @Nullable ExpiryGuardSettings settings;
+
+  private @Nullable LeaseKeyLookups<RunningOutLease> lookups;
+
+  /** When each lease was last renewed, granted or inherited, indexed by slot. */
+  private final LongArrayList lastSeenNs = new LongArrayList();
+
+  /** When each lease's current streak of on-time renewals began, indexed by slot. */
+  private final LongArrayList streakStartNs = new LongArrayList();
+
+  /** The leases that have the {@link Lessor#RUNNING_OUT} flag, indexed by slot. */
+  private final ObjectArrayList<@Nullable RunningOutLease> runningOut = new ObjectArrayList<>();
+
+  private FailureRatio all = allLeases(0, 0);
+
+  /** The key groups that have at least one lease that is running out. */
+  private final Map<Group, FailureRatio> groups = new LinkedHashMap<>();
+
+  private long reviewedNs;
+
+  /** The number of leases that are {@link RunningOutLease#inGracePeriod}. */
+  private int leasesInGracePeriod;
+
+  private long nextWarningNs;
+
+  /** A lease with less than a quarter of its TTL left. */
+  private static final class RunningOutLease {
+    final int slot;
+    final long beganNs;
+
+    /** Whether the lease was regular, and therefore counts toward the loss in its groups. */
+    boolean counted;
+
+    /**
+     * Whether less than an eighth of its TTL was left when it was noticed, as happens after a clock
+     * jump.
+     */
+    boolean noticedLate;
+
+    /** Whether its expiry has been deferred for the grace period after an outage. */
+    boolean inGracePeriod;
+
+    long baseline;
+    List<GroupContribution> parts = List.of();
+
+    /** Null until its keys have been read. */
+    @Nullable Kind kind;
+
+    long keysReadNs;
+
+    RunningOutLease(int slot, long beganNs) {
+      this.slot = slot;
+      this.beganNs = beganNs;
+    }
+  }
+
+  /** The contribution of a running-out lease to one key group. */
+  private record GroupContribution(Group group, FailureRatio loss, int keys, long baseline) {}
+
+  ExpiryGuard(Clock clock, DeadlineQueue queue, LeaseMeter meter) {
+    this.clock = clock;
+    this.queue = queue;
+    this.meter = meter;
+  }
+
+  /** Enables the guard. Must be called before any lease is renewed. */
+  void enable(ExpiryGuardSettings enabled) {
+    settings = enabled;
+    lookups =
+        new LeaseKeyLookups<>(enabled.keys(), lease -> queue.id(lease.slot), this::onKeysRead);
+    nextWarningNs = clock.nowNs();
+    reset();
+  }
+
+  /** Forgets all leases, because this member is no longer the leader. */
+  void reset() {
+    resetStates();
+    lastSeenNs.clear();
+    lastSeenNs.trim();
+  }
+
+  /** Resets all leases to the ordinary state. The caller must clear their flags. */
+  void resetStates() {
+    if (settings != null) {
+      all = allLeases(settings.percent(), settings.minLeases());
+      lookups().clear();
+      streakStartNs.clear();
+      runningOut.clear();
+      groups.clear();
+      reviewedNs = clock.nowNs();
+      leasesInGracePeriod = 0;
+      meter.held = 0;
+    }
+  }
+
+  private static FailureRatio allLeases(int percent, int minLeases) {
+    return FailureRatio.ofLeases("leases", percent == 0 ? 100 : percent, minLeases);
+  }
+
+  private OutageHistory outages() {
+    return Check.present(settings, "the expiry guard is off").outages();
+  }
+
+  private LeaseKeyLookups<RunningOutLease> lookups() {
+    return Check.present(lookups, "the expiry guard is off");
+  }
+
+  // Lease state transitions.
+
+  /** Records that a lease's TTL starts now. */
+  void onTtlStarted(int slot, long nowNs) {
+    if (settings != null) {
+      if (slot >= lastSeenNs.size()) {
+        lastSeenNs.size(Math.max(slot + 1, 2 * lastSeenNs.size()));
+      }
+      lastSeenNs.set(slot, nowNs);
+    }
+  }
+
+  /**
+   * Records a renewal. Must be called before the deadline is extended and {@link Lessor#RENEWED} is
+   * set.
+   */
+  void onRenewal(int slot, long nowNs) {
+    if (settings == null) {
+      return;
+    }
+    onTtlStarted(slot, nowNs);
+    boolean late = queue.hasFlag(slot, Lessor.RUNNING_OUT) || runningOutAtNs(slot) - nowNs <= 0;
+    if (late || !queue.hasFlag(slot, Lessor.RENEWED)) {
+      resetState(slot, true);
+      ensureSlot(slot);
+      streakStartNs.set(slot, nowNs);
+    } else if (!queue.hasFlag(slot, Lessor.REGULAR)
+        && nowNs - streakStartNs.getLong(slot) >= ttlNs(slot) / 2) {
+      queue.setFlag(slot, Lessor.REGULAR, true);
+      all.addHealthy(1);
+    }
+  }
+
+  private void ensureSlot(int slot) {
+    if (slot >= streakStartNs.size()) {
+      streakStartNs.size(Math.max(slot + 1, 2 * streakStartNs.size()));
+      runningOut.size(streakStartNs.size());
+    }
+  }
+
+  /** Records that a lease is about to be removed from the queue. */
+  void onRemoval(int slot) {
+    resetState(slot, false);
+  }
+
+  /** Resets a lease to the ordinary state. */
+  private void resetState(int slot, boolean keepsKeys) {
+    if (queue.hasFlag(slot, Lessor.RUNNING_OUT)) {
+      RunningOutLease lease = runningOut(slot);
+      runningOut.set(slot, null);
+      lookups().cancel(lease);
+      if (lease.counted) {
+        all.removeUnresponsive(1, lease.baseline);
+      }
+      if (lease.inGracePeriod) {
+        leasesInGracePeriod--;
+      }
+      lease.parts.forEach(part -> leaveGroup(part, keepsKeys));
+    } else if (queue.hasFlag(slot, Lessor.REGULAR)) {
+      all.addHealthy(-1);
+    }
+    queue.setFlag(slot, Lessor.REGULAR | Lessor.RUNNING_OUT, false);
+  }
+
+  /**
+   * Returns when a lease must next be checked: when it starts running out, or else at its deadline.
+   */
+  long nextCheckNs(int slot) {
+    return mayRunOut(slot) ? runningOutAtNs(slot) : queue.deadlineNs(slot);
+  }
+
+  private boolean mayRunOut(int slot) {
+    return settings != null && !queue.hasFlag(slot, Lessor.RUNNING_OUT);
+  }
+
+  /**
+   * Marks a lease as running out if it has just reached that point, and returns whether it did. The
+   * queue is processed in time order, so when the first of many leases reaches its deadline, all
+   * leases that are running out by then have been counted.
+   */
+  boolean tryMarkRunningOut(int slot, long nowNs) {
+    if (!mayRunOut(slot) || runningOutAtNs(slot) - nowNs > 0) {
+      return false;
+    }
+    RunningOutLease lease = new RunningOutLease(slot, nowNs);
+    lease.noticedLate = queue.deadlineNs(slot) - nowNs < ttlNs(slot) / 8;
+    lease.counted = queue.hasFlag(slot, Lessor.REGULAR);
+    if (lease.counted) {
+      lease.baseline = all.addUnresponsive(1);
+    }
+    queue.setFlag(slot, Lessor.REGULAR, false);
+    queue.setFlag(slot, Lessor.RUNNING_OUT, true);
+    ensureSlot(slot);
+    runningOut.set(slot, lease);
+    lookups().addUrgent(lease);
+    return true;
+  }
+
+  private RunningOutLease runningOut(int slot) {
+    return Check.present(runningOut.get(slot), "the lease does not run out");
+  }
+
+  private long runningOutAtNs(int slot) {
+    return queue.deadlineNs(slot) - ttlNs(slot) / 4;
+  }
+
+  private long ttlNs(int slot) {
+    return TimeUnit.SECONDS.toNanos(queue.ttlSeconds(slot));
+  }
+
+  // Keys of leases that are running out.
+
+  private void onKeysRead(RunningOutLease lease, Summary keys) {
+    if (lease.kind != null) {
+      keys.shares().forEach(this::resizeGroup); // instances may have been replaced
+    } else if (lease.counted && !keys.shares().isEmpty()) {
+      lease.parts = keys.shares().stream().map(this::joinGroup).toList();
+    }
+    lease.kind = keys.kind();
+    lease.keysReadNs = clock.nowNs();
+    if (keys.kind() == Kind.LOCK) {
+      queue.dueBy(lease.slot, queue.deadlineNs(lease.slot));
+    }
+  }
+
+  private GroupContribution joinGroup(Share share) {
+    FailureRatio loss = groups.computeIfAbsent(share.group(), ExpiryGuard::newGroupRatio);
+    loss.resize(share.groupKeys());
+    return new GroupContribution(
+        share.group(), loss, share.keys(), loss.addUnresponsive(share.keys()));
+  }
+
+  private void resizeGroup(Share share) {
+    FailureRatio loss = groups.get(share.group());
+    if (loss != null) {
+      loss.resize(share.groupKeys());
+    }
+  }
+
+  private static FailureRatio newGroupRatio(Group group) {
+    String what = "keys under " + TextFormat.escapeBytes(group.prefix());
+    return FailureRatio.ofLeases(what, group.rule().percent(), 1);
+  }
+
+  private void leaveGroup(GroupContribution part, boolean keepsKeys) {
+    part.loss.removeUnresponsive(part.keys, part.baseline);
+    part.loss.addHealthy(keepsKeys ? part.keys : 0);
+    if (part.loss.unresponsiveCount() == 0) {
+      part.loss.updateDeferral(clock.nowNs()); // logs the end of a deferral
+      groups.remove(part.group);
+    }
+  }
+
+  // Deferral decisions.
+
+  /**
+   * Returns how much longer to defer the expiry of a lease that is past its deadline, or 0 not to
+   * defer it.
+   */
+  long deferralNs(int slot, long nowNs) {
+    RunningOutLease lease = queue.hasFlag(slot, Lessor.RUNNING_OUT) ? runningOut(slot) : null;
+    if (lease == null || lease.kind == null) {
+      return 0;
+    }
+    Kind kind = lease.kind;
+    boolean groupIsLost = lease.counted && isInLostGroup(lease, nowNs);
+    long deferralNs = policyDeferralNs(lease, kind, groupIsLost, nowNs);
+    if (deferralNs > 0 && !groupIsLost && !lease.inGracePeriod) {
+      startGracePeriod(lease, nowNs);
+    }
+    if (deferralNs > 0 && nowNs - lease.keysReadNs >= KEYS_MAX_AGE_NS) {
+      lookups().addRoutine(lease);
+    }
+    return deferralNs;
+  }
+
+  private boolean isInLostGroup(RunningOutLease lease, long nowNs) {
+    boolean lost = all.updateDeferral(nowNs);
+    for (GroupContribution part : lease.parts) {
+      lost |= part.loss.updateDeferral(nowNs);
+    }
+    return lost;
+  }
+
+  private long policyDeferralNs(RunningOutLease lease, Kind kind, boolean groupIsLost, long nowNs) {
+    int slot = lease.slot;
+    History history = lease.counted ? History.REGULAR : History.IRREGULAR;
+    DeferralPolicy.Overdue overdue =
+        new DeferralPolicy.Overdue(
+            kind,
+            queue.hasFlag(slot, Lessor.INHERITED) ? History.INHERITED : history,
+            ttlNs(slot),
+            lastSeenNs.getLong(slot),
+            nowNs - queue.deadlineNs(slot),
+            groupIsLost);
+    return DeferralPolicy.deferralNs(overdue, outages().recent(), nowNs);
+  }
+
+  private void startGracePeriod(RunningOutLease lease, long nowNs) {
+    lease.inGracePeriod = true;
+    leasesInGracePeriod++;
+    if (nowNs - nextWarningNs >= 0) {
+      nextWarningNs = nowNs + DeferralPolicy.MAX_DEFERRAL_NS;
+      LOG.warn(
+          "some instances have sent no heartbeat since a member became unresponsive or the leader"
+              + " was lost; deferring their expiry for up to 5 minutes plus one TTL");
+    }
+  }
+
+  /**
+   * Returns whether expiry must wait for a key lookup, because the lease may qualify for a grace
+   * period and there has been no time to read its keys. A lease that was noticed on time never
+   * waits.
+   */
+  boolean awaitsKeys(int slot, long nowNs) {
+    if (!queue.hasFlag(slot, Lessor.RUNNING_OUT)) {
+      return false;
+    }
+    RunningOutLease lease = runningOut(slot);
+    return lease.noticedLate
+        && lease.kind == null
+        && nowNs - lease.beganNs < KEYS_WAIT_NS
+        && policyDeferralNs(lease, Kind.RELAYED_LEASE, false, nowNs) > 0;
+  }
+
+  /** Returns the slots of all leases that are running out, or none if no lease is held. */
+  IntStream deferralCandidates() {
+    return IntStream.range(0, meter.held == 0 ? 0 : runningOut.size())
+        .filter(slot -> runningOut.get(slot) != null);
+  }
+
+  /** Records that a held lease is about to be renewed. */
+  void onLateRenewal(int slot, long nowNs) {
+    meter.saved.increment();
+    RunningOutLease lease = runningOut(slot);
+    if (lease.counted) {
+      all.recordLateRenewal(nowNs);
+      lease.parts.forEach(part -> part.loss.recordLateRenewal(nowNs));
+    }
+  }
+
+  /**
+   * Starts key lookups, and ends deferrals that are over. Called after the due leases have been
+   * processed.
+   */
+  void review(long nowNs) {
+    if (settings == null || nowNs - reviewedNs < REVIEW_NS) {
+      return;
+    }
+    reviewedNs = nowNs;
+    lookups().start();
+    int heldInGroups = 0; // a lease counts once in each of its groups
+    for (FailureRatio loss : groups.values()) {
+      heldInGroups +=
+          loss.isDeferring() && loss.updateDeferral(nowNs) ? loss.unresponsiveCount() : 0;
+    }
+    boolean holdsAll = all.isDeferring() && all.updateDeferral(nowNs);
+    int leases = all.unresponsiveCount();
+    int heldWithGroups = holdsAll ? leases : Math.min(leases, heldInGroups);
+    meter.held = Math.max(heldWithGroups, leasesInGracePeriod); // a lease may be in both counts
+  }
+}

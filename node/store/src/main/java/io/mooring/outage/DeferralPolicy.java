@@ -1,0 +1,215 @@
+package io.mooring.outage;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides how long to defer expiry: how long a lease, a TTL check, or the probe of an instance or
+ * node outlives its deadline. Metrics call such a lease or check <i>held</i>. All methods are pure
+ * functions.
+ *
+ * <pre>
+ *   kind           its group is lost, and this leader  the cluster has had an outage
+ *                  has seen it alive
+ *   LOCK           not deferred                        not deferred
+ *   LEASE          5 TTLs, up to MAX_DEFERRAL_NS       not deferred
+ *   RELAYED_LEASE  5 TTLs, up to MAX_DEFERRAL_NS       grace period
+ *   PROBE          MAX_DEFERRAL_NS                     grace period, if its group is lost and
+ *                                                      this leader has not seen it alive
+ * </pre>
+ *
+ * <p>A leader change never restarts a deferral (L11). The first case depends on what only this
+ * leader has seen, so it lapses with the term. The second is measured from the outage, which every
+ * member has recorded.
+ *
+ * <p>The <i>grace period</i> treats the moment at which clients are expected back after the outage
+ * as a heartbeat:
+ *
+ * <pre>
+ *   last heartbeat  outage            deadline      clients are back      grace period is over
+ *   ─────┬───────────┬═══════════┬───────┬───────────────┬─────────────────────────┬────►
+ *        └──────────── TTL ──────────────┘               └────────── TTL ──────────┘
+ * </pre>
+ *
+ * <p>A leader {@link Pause} is not a deferral. It moves the deadlines themselves, including those
+ * of locks, because heartbeats that arrived in time may be waiting unread.
+ */
+public final class DeferralPolicy {
+
+  /**
+   * The longest deferral. It covers the three minutes that Spring's Eureka client waits for a
+   * response.
+   */
+  public static final long MAX_DEFERRAL_NS = TimeUnit.MINUTES.toNanos(5);
+
+  /** The expiry of a lease in a lost group is deferred by this many TTLs. */
+  static final int DEFERRAL_TTLS = 5;
+
+  /** The kind of thing that has missed its deadline. */
+  public enum Kind {
+    /** A lease or check that a lock, election or session depends on. */
+    LOCK,
+    /**
+     * A lease that its client renews through the etcd API, and can therefore renew through any
+     * member.
+     */
+    LEASE,
+    /**
+     * A lease that a member renews on each heartbeat received through another API, such as a TTL
+     * check's.
+     */
+    RELAYED_LEASE,
+    /** A probe of an instance or node that has received no response. */
+    PROBE
+  }
+
+  /** What this leader has seen of a lease or a probe. */
+  public enum History {
+    /** No heartbeat or response, because it predates this term. */
+    INHERITED,
+    /** Only its grant, or heartbeats that were too few or too late. */
+    IRREGULAR,
+    /** Heartbeats that arrived in time, or a response to a probe. */
+    REGULAR
+  }
+
+  /**
+   * A lease or probe that has missed its deadline.
+   *
+   * @param ttlNs the lease's TTL, or the probe's interval
+   * @param seenNs when it was last considered alive, such as at a heartbeat or at the start of a
+   *     term
+   * @param lateNs the time since its deadline
+   * @param groupIsLost whether the {@link FailureRatio} in one of its groups exceeds the threshold
+   */
+  public record Overdue(
+      Kind kind, History history, long ttlNs, long seenNs, long lateNs, boolean groupIsLost) {}
+
+  /**
+   * A period during which the cluster left clients without responses.
+   *
+   * @param beganNs when this member noticed the outage
+   * @param lengthNs its duration so far
+   * @param returnNs when its clients are expected back, which may move while the outage lasts
+   */
+  public record Outage(long beganNs, long lengthNs, long returnNs) {
+
+    // Clients of other registries do not return as soon as an outage is over. They stick to one
+    // member, wait minutes for its response, and double their backoff after each request that
+    // hangs. They are therefore expected back only after the outage's duration has passed a second
+    // time.
+
+    /**
+     * Returns the outage of one unresponsive member. The time limit runs from its start, because
+     * clients can switch to other members.
+     */
+    static Outage ofMember(long beganNs, long untilNs) {
+      long lengthNs = untilNs - beganNs;
+      return new Outage(beganNs, lengthNs, beganNs + Math.min(2 * lengthNs, MAX_DEFERRAL_NS));
+    }
+
+    /**
+     * Returns an outage in which there is no leader or this process is paused. The time limit runs
+     * from its end.
+     */
+    static Outage ofCluster(long beganNs, long untilNs) {
+      long lengthNs = untilNs - beganNs;
+      return new Outage(beganNs, lengthNs, untilNs + Math.min(lengthNs, MAX_DEFERRAL_NS));
+    }
+
+    /**
+     * Returns an outage in which all members may have been down until now, for any length of time.
+     */
+    static Outage ofUnknownLength(long nowNs) {
+      return new Outage(nowNs, 0, nowNs + MAX_DEFERRAL_NS);
+    }
+  }
+
+  /**
+   * The leader's most recent pause.
+   *
+   * @param lengthNs 0 if there has been no pause
+   * @param earlierNs the length of the previous pause, if this one began within that pause's {@code
+   *     arrivalNs}. Older pauses do not count, so leases expire even if the process is paused
+   *     repeatedly
+   * @param resumedNs when the process resumed
+   * @param arrivalNs how long a renewal may take to arrive after that
+   */
+  public record Pause(long lengthNs, long earlierNs, long resumedNs, long arrivalNs) {
+
+    public static final Pause NONE = new Pause(0, 0, 0, 0);
+
+    /** Returns the next pause, which ended at {@code nowNs}. */
+    public Pause next(long nextLengthNs, long nowNs, long nextArrivalNs) {
+      boolean interrupted = nowNs - nextLengthNs - resumedNs < arrivalNs;
+      return new Pause(nextLengthNs, interrupted ? lengthNs : 0, nowNs, nextArrivalNs);
+    }
+  }
+
+  private DeferralPolicy() {}
+
+  /**
+   * Returns how much longer to defer expiry, or 0 not to defer it.
+   *
+   * @param outages the {@link OutageHistory#recent recent} outages
+   */
+  public static long deferralNs(Overdue overdue, List<Outage> outages, long nowNs) {
+    if (overdue.kind == Kind.LOCK) {
+      return 0;
+    }
+    long deferralNs = 0;
+    if (overdue.groupIsLost && overdue.history == History.REGULAR) {
+      deferralNs = Math.max(deferralNs, groupDeferralNs(overdue) - overdue.lateNs);
+    }
+    if (getsGracePeriod(overdue)) {
+      for (Outage outage : outages) {
+        deferralNs = Math.max(deferralNs, graceNs(overdue, outage, nowNs));
+      }
+    }
+    return deferralNs;
+  }
+
+  private static long groupDeferralNs(Overdue overdue) {
+    return overdue.kind == Kind.PROBE
+        ? MAX_DEFERRAL_NS
+        : DEFERRAL_TTLS * Math.min(overdue.ttlNs, MAX_DEFERRAL_NS / DEFERRAL_TTLS);
+  }
+
+  /**
+   * Probes qualify too, because the fault that blocks a service's probes may also have partitioned
+   * the previous leader.
+   */
+  private static boolean getsGracePeriod(Overdue overdue) {
+    return overdue.kind == Kind.PROBE
+        ? overdue.groupIsLost && overdue.history == History.INHERITED
+        : overdue.kind == Kind.RELAYED_LEASE;
+  }
+
+  /**
+   * Returns the remaining grace period for one outage. Only an outage that began between the last
+   * heartbeat and the deadline counts. A heartbeat after the outage began shows that the client
+   * uses a working member. An outage after the deadline cannot be the cause, so a flapping link
+   * cannot extend a grace period.
+   */
+  private static long graceNs(Overdue overdue, Outage outage, long nowNs) {
+    long afterSeenNs = outage.beganNs - overdue.seenNs;
+    boolean seenSince = afterSeenNs < 0 && overdue.history != History.INHERITED;
+    if (seenSince || afterSeenNs > overdue.ttlNs) {
+      return 0;
+    }
+    return outage.returnNs - nowNs + Math.min(overdue.ttlNs, MAX_DEFERRAL_NS);
+  }
+
+  /**
+   * Returns a lease's deadline after a pause. The lease gets back the time that it lost, but only
+   * as much as a renewal needs to arrive. A later deadline is unchanged.
+   */
+  public static long deadlineAfter(Pause pause, long deadlineNs, long ttlNs) {
+    if (pause.lengthNs == 0) {
+      return deadlineNs;
+    }
+    long latestNs = pause.resumedNs + Math.min(pause.arrivalNs, ttlNs);
+    long lostNs = pause.earlierNs + pause.lengthNs;
+    return deadlineNs + Math.max(0, Math.min(lostNs, latestNs - deadlineNs));
+  }
+}

@@ -1,0 +1,166 @@
+package io.mooring.outage;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.eventloop.Clock;
+import io.mooring.outage.DeferralPolicy.Outage;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.MemberLinks;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * This member's record of recent periods in which the cluster left clients without responses. Every
+ * member keeps its own record, so a new leader knows what happened before its election.
+ *
+ * <p>An outage is a period in which another member is disconnected or has its client ports closed,
+ * there is no leader, or this process is paused. {@link DeferralPolicy} determines when its clients
+ * are expected back.
+ *
+ * <p>Updated by one loop, and readable from any thread.
+ */
+public final class OutageHistory {
+
+  /** The key for a cluster-wide outage. No member has this ID. */
+  private static final long CLUSTER = 0;
+
+  /** Maximum number of past outages to keep. If a link flaps, the oldest are dropped. */
+  private static final int MAX_ENDED = 1_000;
+
+  private final Clock clock;
+  private final Consensus consensus;
+  private final MemberLinks links;
+  private final Supplier<List<Member>> members;
+  private final long memberId;
+  private final long minPauseNs;
+
+  /**
+   * When each ongoing outage began, keyed by the unavailable member's ID or by {@link #CLUSTER}.
+   */
+  private final Map<Long, Long> ongoing = new HashMap<>();
+
+  private final List<Outage> ended = new ArrayList<>();
+  private boolean hasKnownLeader;
+
+  private volatile List<Outage> recent = List.of();
+  private volatile int disconnectedMembers;
+
+  /**
+   * Creates an empty record for a member that has just started.
+   *
+   * @param members supplies the cluster's members, which may include this one
+   * @param minPauseNs the shortest pause that counts as an outage
+   */
+  public OutageHistory(
+      Clock clock,
+      Consensus consensus,
+      MemberLinks links,
+      Supplier<List<Member>> members,
+      long memberId,
+      long minPauseNs) {
+    this.clock = clock;
+    this.consensus = consensus;
+    this.links = links;
+    this.members = members;
+    this.memberId = memberId;
+    this.minPauseNs = minPauseNs;
+  }
+
+  /** Returns the number of other members that this one is not connected to. */
+  public int disconnectedMembers() {
+    return disconnectedMembers;
+  }
+
+  /**
+   * Returns how long the clients of every outage of at least {@code minLengthNs} have been back.
+   *
+   * @return 0 while some clients may still be away, or {@link Long#MAX_VALUE} if there has been no
+   *     such outage recently
+   */
+  public long sinceReturnNs(long minLengthNs) {
+    long nowNs = clock.nowNs();
+    long sinceNs = Long.MAX_VALUE;
+    for (Outage outage : recent) {
+      if (outage.lengthNs() >= minLengthNs) {
+        sinceNs = Math.min(sinceNs, Math.max(0, nowNs - outage.returnNs()));
+      }
+    }
+    return sinceNs;
+  }
+
+  /** Returns the ongoing outages, and the past ones that may still grant a grace period. */
+  public List<Outage> recent() {
+    return recent;
+  }
+
+  /** Records a pause that the {@link PauseDetector} has detected, and that has just ended. */
+  public void paused(long lengthNs) {
+    if (hasKnownLeader && lengthNs >= minPauseNs) {
+      long nowNs = clock.nowNs();
+      ended.add(Outage.ofCluster(nowNs - lengthNs, nowNs));
+      publish(nowNs);
+    }
+  }
+
+  /**
+   * Checks the leader and the peer connections. Called on every tick once the member is serving.
+   */
+  public void observe() {
+    long nowNs = clock.nowNs();
+    long leaderId = consensus.status().leaderId();
+    if (!hasKnownLeader && leaderId == memberId) {
+      // No other member was leader when this one started, so all members may have been down for a
+      // long time.
+      ended.add(Outage.ofUnknownLength(nowNs));
+    }
+    hasKnownLeader |= leaderId != 0;
+
+    Set<Long> failing = unavailableMembers();
+    disconnectedMembers = (int) failing.stream().filter(id -> links.connectedNs(id) < 0).count();
+    if (leaderId == 0) {
+      failing.add(CLUSTER);
+    }
+    for (Map.Entry<Long, Long> began : ongoing.entrySet()) {
+      if (!failing.contains(began.getKey())) {
+        ended.add(outage(began.getKey(), began.getValue(), nowNs));
+      }
+    }
+    ongoing.keySet().retainAll(failing);
+    failing.forEach(source -> ongoing.putIfAbsent(source, nowNs));
+    publish(nowNs);
+  }
+
+  /**
+   * Returns the other members that are not serving clients. A member that has never published its
+   * client URLs has no clients, and is ignored.
+   */
+  private Set<Long> unavailableMembers() {
+    Set<Long> unavailable = new HashSet<>();
+    for (Member member : members.get()) {
+      boolean hasClients = member.getID() != memberId && member.getClientURLsCount() > 0;
+      if (hasClients && !links.servesClients(member.getID())) {
+        unavailable.add(member.getID());
+      }
+    }
+    return unavailable;
+  }
+
+  private void publish(long nowNs) {
+    ended.removeIf(outage -> nowNs - outage.returnNs() >= DeferralPolicy.MAX_DEFERRAL_NS);
+    ended.subList(0, Math.max(0, ended.size() - MAX_ENDED)).clear();
+    List<Outage> all = new ArrayList<>(ended);
+    ongoing.forEach((source, beganNs) -> all.add(outage(source, beganNs, nowNs)));
+    recent = List.copyOf(all);
+  }
+
+  /** Returns an outage that has lasted until {@code untilNs}. */
+  private static Outage outage(long source, long beganNs, long untilNs) {
+    return source == CLUSTER
+        ? Outage.ofCluster(beganNs, untilNs)
+        : Outage.ofMember(beganNs, untilNs);
+  }
+}

@@ -1,0 +1,121 @@
+package io.mooring.snapshot;
+
+import io.mooring.api.storage.Revision;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.Version;
+import io.mooring.api.storage.VersionCursor;
+import io.mooring.api.storage.VersionCursor.Step;
+import io.mooring.api.util.Buffers;
+import io.mooring.backup.RevisionSorter;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.verify.StoreCorruption;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first phase of a {@link StoreCopy}, which copies the versions below the compact revision.
+ *
+ * <p>A store that truncates its history keeps these versions by key, as seeds. Any other store
+ * leaves them where they were written, so its copy receives them as puts, in revision order. If
+ * they were copied as seeds, each would be stored a second time when it is overwritten, and the
+ * copy would outgrow the original.
+ */
+final class CompactedVersions implements AutoCloseable {
+
+  private static final int STEP_KEYS = 20_000;
+  private static final int SORT_BYTES = 2 << 20;
+
+  private final long compactRevision;
+  private final boolean asSeeds;
+  private final CopyTarget target;
+  private final RevisionSorter keys;
+  private byte[] fromKey = {};
+
+  /** Positioned at the next key to copy. Null until all keys have been collected. */
+  private RevisionSorter.@Nullable Cursor sorted;
+
+  /**
+   * Prepares the phase.
+   *
+   * @param directory where to create a temporary file. The caller must monitor its free space
+   */
+  CompactedVersions(long compactRevision, boolean asSeeds, CopyTarget target, Path directory) {
+    this.compactRevision = compactRevision;
+    this.asSeeds = asSeeds;
+    this.target = target;
+    this.keys = new RevisionSorter(SORT_BYTES, directory, /* reservedDiskBytes= */ 0);
+  }
+
+  /** Runs one step. Returns whether more steps remain. */
+  boolean step(Snapshot source) {
+    if (compactRevision <= 1) {
+      return false;
+    }
+    if (sorted != null) {
+      return putSorted(source, sorted);
+    }
+    boolean more = walkKeys(source);
+    if (asSeeds) {
+      target.commit(compactRevision, compactRevision);
+    } else if (!more) {
+      sorted = keys.cursor();
+      return sorted.next();
+    }
+    return more;
+  }
+
+  private boolean walkKeys(Snapshot source) {
+    try (VersionCursor at = source.range(fromKey, null, compactRevision)) {
+      int walked = 0;
+      for (Step step = at.step(); step != Step.END; step = at.step()) {
+        if (step == Step.VERSION && at.modRevision() < compactRevision) {
+          collect(at);
+        }
+        if (++walked == STEP_KEYS || target.isBatchFull()) {
+          fromKey = KeyRange.successor(Buffers.toArray(at.key()));
+          return true;
+        }
+      }
+      return false;
+    }
+  }
+
+  private void collect(VersionCursor at) {
+    if (!asSeeds) {
+      keys.add(at.modRevision(), at.modSub(), at.key());
+      return;
+    }
+    byte[] key = Buffers.toArray(at.key());
+    byte[] payload = Buffers.toArray(at.payload());
+    Revision revision = new Revision(at.modRevision(), at.modSub());
+    target
+        .batchFor((long) key.length + payload.length)
+        .seed(revision, key, at.createRevision(), at.version(), at.leaseId(), payload);
+  }
+
+  private boolean putSorted(Snapshot source, RevisionSorter.Cursor next) {
+    long main;
+    boolean more;
+    do {
+      main = next.main();
+      byte[] key = Buffers.toArray(next.body());
+      Version old = source.get(key, compactRevision, true);
+      byte[] payload = old == null ? null : old.payload();
+      if (old == null || payload == null) {
+        throw StoreCorruption.exception("a key is missing at revision " + main);
+      }
+      Revision revision = new Revision(main, next.sub());
+      target
+          .batchFor((long) key.length + payload.length)
+          .put(revision, key, old.createRevision(), old.version(), old.leaseId(), payload);
+      more = next.next();
+    } while (more && (next.main() == main || !target.isBatchFull()));
+    target.commit(main, /* compactRevision= */ -1);
+    return more;
+  }
+
+  @Override
+  public void close() {
+    keys.close();
+  }
+}

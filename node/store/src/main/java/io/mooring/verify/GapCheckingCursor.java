@@ -1,0 +1,136 @@
+package io.mooring.verify;
+
+import io.mooring.api.storage.ChangeCursor;
+import io.mooring.api.storage.Revision;
+import io.mooring.api.storage.VersionReader;
+import java.nio.ByteBuffer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A change cursor that fails instead of skipping a lost change. Every revision above the compact
+ * revision has at least one change, and the changes within a revision are numbered consecutively
+ * from 0. The compact revision itself may be missing any of its changes: etcd removes some, and a
+ * bumped revision has none.
+ *
+ * <p>The numbering cannot reveal the loss of only the last changes of a revision. The engines' page
+ * and block checks detect that case, as does {@link ContentCheck}.
+ */
+public final class GapCheckingCursor implements ChangeCursor {
+
+  private final ChangeCursor changes;
+  private final long toMain;
+  private final LongSupplier oldest;
+
+  // The next change must have this revision, or be the first change of the next main revision.
+  private long main;
+  private int sub;
+
+  private GapCheckingCursor(ChangeCursor changes, Revision from, long toMain, LongSupplier oldest) {
+    this.changes = changes;
+    this.toMain = toMain;
+    this.oldest = oldest;
+    this.main = from.main();
+    this.sub = from.sub();
+  }
+
+  /**
+   * Opens and wraps {@link VersionReader#changes}. At a gap, {@link #next} throws the exception
+   * created by {@link StoreCorruption}.
+   *
+   * @param toMain must not exceed the reader's revision
+   * @param oldest returns the compact revision, or a lower revision whose pin is intact. It is
+   *     evaluated when a gap is found, because a pin may break during the read
+   */
+  public static ChangeCursor of(
+      VersionReader reader, Revision from, long toMain, LongSupplier oldest) {
+    return new GapCheckingCursor(reader.changes(from, toMain), from, toMain, oldest);
+  }
+
+  @Override
+  public boolean next() {
+    if (!changes.next()) {
+      if (lastMain() < toMain && gapsThrough() < toMain) {
+        throw StoreCorruption.exception("its history is missing the revisions after " + lastMain());
+      }
+      return false;
+    }
+    long foundMain = changes.modRevision();
+    int foundSub = changes.modSub();
+    if (!mayFollow(foundMain, foundSub)) {
+      throw StoreCorruption.exception(
+          "its history continues at revision %s.%s instead of %s.%s"
+              .formatted(foundMain, foundSub, main, sub));
+    }
+    main = foundMain;
+    sub = foundSub + 1;
+    return true;
+  }
+
+  private boolean mayFollow(long foundMain, int foundSub) {
+    if (foundMain == main) {
+      return foundSub == sub || (foundSub > sub && main <= gapsThrough());
+    }
+    long lastSkipped = foundSub == 0 ? foundMain - 1 : foundMain;
+    return foundMain > main && (lastSkipped == lastMain() || lastSkipped <= gapsThrough());
+  }
+
+  /** Returns the highest main revision for which no more changes are required. */
+  private long lastMain() {
+    return sub == 0 ? main - 1 : main;
+  }
+
+  private long gapsThrough() {
+    return Math.max(1, oldest.getAsLong());
+  }
+
+  @Override
+  public boolean tombstone() {
+    return changes.tombstone();
+  }
+
+  @Override
+  public ByteBuffer key() {
+    return changes.key();
+  }
+
+  @Override
+  public long createRevision() {
+    return changes.createRevision();
+  }
+
+  @Override
+  public long modRevision() {
+    return changes.modRevision();
+  }
+
+  @Override
+  public int modSub() {
+    return changes.modSub();
+  }
+
+  @Override
+  public long version() {
+    return changes.version();
+  }
+
+  @Override
+  public long leaseId() {
+    return changes.leaseId();
+  }
+
+  @Override
+  public ByteBuffer payload() {
+    return changes.payload();
+  }
+
+  @Override
+  public byte @Nullable [] previousPayload(VersionReader reader) {
+    return changes.previousPayload(reader);
+  }
+
+  @Override
+  public void close() {
+    changes.close();
+  }
+}

@@ -1,0 +1,94 @@
+package io.mooring.storage.lmdb;
+
+import io.mooring.api.storage.ordered.Space;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.lmdbjava.Dbi;
+import org.lmdbjava.DbiFlags;
+import org.lmdbjava.Env;
+import org.lmdbjava.Stat;
+import org.lmdbjava.Txn;
+
+/**
+ * The named databases of an environment: one for each {@link Space} and one for {@link LongKeys}.
+ */
+final class LmdbDatabases {
+
+  /** Number of databases; LMDB needs this limit when the environment is opened. */
+  static final int COUNT = Space.values().length + 1;
+
+  /**
+   * The space that the databases use.
+   *
+   * @param bytes the total size of the pages that contain rows
+   * @param hasLargeValues whether any value is stored on overflow pages
+   */
+  record Usage(long bytes, boolean hasLargeValues) {
+
+    private Usage plus(Stat stat) {
+      long pages = stat.branchPages + stat.leafPages + stat.overflowPages;
+      return new Usage(bytes + stat.pageSize * pages, hasLargeValues || stat.overflowPages > 0);
+    }
+  }
+
+  private static final String LONG_KEYS = "longkeys";
+
+  private final Map<Space, Dbi<ByteBuffer>> bySpace = new EnumMap<>(Space.class);
+  private final Dbi<ByteBuffer> longKeys;
+  private final LeafPage.Geometry pages;
+
+  LmdbDatabases(Env<ByteBuffer> env) {
+    for (Space space : Space.values()) {
+      bySpace.put(space, env.openDbi(space.storedName(), DbiFlags.MDB_CREATE));
+    }
+    longKeys = env.openDbi(LONG_KEYS, DbiFlags.MDB_CREATE);
+    pages = new LeafPage.Geometry(env.stat().pageSize);
+  }
+
+  /** Whether the file's first open, which creates the databases, never completed. */
+  static boolean areIncomplete(Path data) {
+    if (LmdbDataFile.isMissingOrEmpty(data)) {
+      return true;
+    }
+    try (LmdbDataFile file = new LmdbDataFile(data)) {
+      LmdbDataFile.Meta meta = file.newestMeta();
+      return meta.commit() < COUNT
+          && meta.main().rows() < COUNT; // creating each database takes one commit
+    } catch (IOException e) {
+      throw LmdbDataFile.unreadable(data, e);
+    }
+  }
+
+  static boolean isDatabaseName(String name) {
+    return name.equals(LONG_KEYS)
+        || Stream.of(Space.values()).anyMatch(space -> space.storedName().equals(name));
+  }
+
+  Dbi<ByteBuffer> of(Space space) {
+    Dbi<ByteBuffer> database = bySpace.get(space);
+    if (database == null) {
+      throw new IllegalStateException("no database for " + space);
+    }
+    return database;
+  }
+
+  Dbi<ByteBuffer> longKeys() {
+    return longKeys;
+  }
+
+  LeafPage.Geometry pages() {
+    return pages;
+  }
+
+  Usage usage(Txn<ByteBuffer> txn) {
+    Usage usage = new Usage(0, false).plus(longKeys.stat(txn));
+    for (Dbi<ByteBuffer> database : bySpace.values()) {
+      usage = usage.plus(database.stat(txn));
+    }
+    return usage;
+  }
+}

@@ -1,0 +1,75 @@
+package io.mooring.sim.cluster;
+
+import static io.mooring.sim.cluster.ReferenceStore.that;
+
+import io.mooring.damage.Corruption;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Checks every corruption marker and CORRUPT alarm against what the simulator actually corrupted.
+ */
+final class CorruptionInvariants {
+
+  private final World world;
+  private final Set<Long> rejectedSnapshots = new HashSet<>();
+  private boolean alarmHasCause;
+
+  CorruptionInvariants(World world) {
+    this.world = world;
+  }
+
+  /**
+   * Whether a member really has the corruption that it diagnosed. No run ever contradicts a
+   * committed entry.
+   */
+  static boolean isGenuine(SimulatedMember member, Corruption corruption) {
+    Incarnation incarnation = member.incarnation();
+    Flaw flaw = incarnation == null ? Flaw.NONE : incarnation.flaw;
+    return switch (corruption.kind()) {
+      case STORE -> flaw == Flaw.LOST_DATA;
+      case OUTVOTED -> flaw != Flaw.NONE;
+      case LOG -> member.logCorrupt;
+      case CONTRADICTED -> false;
+    };
+  }
+
+  /**
+   * Records that a member can no longer compute its own state, and is being denied a Raft snapshot
+   * for now.
+   */
+  void needsSnapshot(long memberId) {
+    rejectedSnapshots.add(memberId);
+  }
+
+  /** Records that a member has caught up and that a majority has confirmed its state. */
+  void confirmed(long memberId) {
+    rejectedSnapshots.remove(memberId);
+  }
+
+  /**
+   * Checks after each new entry that a CORRUPT alarm has a cause: at some point while a store was
+   * flawed, the healthy voters were not a majority. A voter counts as healthy, whether or not it is
+   * running, if it is intact, computed its own state and needs no replacement store.
+   */
+  void checkAlarmHasCause() {
+    if (world.members().stream().anyMatch(SimulatedMember::hasFlaw)) {
+      List<Long> voters = world.reference.members().voters();
+      long healthyVoters =
+          world.members().stream()
+              .filter(
+                  member ->
+                      voters.contains(member.id)
+                          && !member.hasFlaw()
+                          && member.corruptionMarker == null
+                          && !rejectedSnapshots.contains(member.id)
+                          && !member.engines.isInherited())
+              .count();
+      alarmHasCause |= 2 * healthyVoters <= voters.size();
+    }
+    that(
+        alarmHasCause || world.reference.corruptMembers().isEmpty(),
+        "CORRUPT is raised without a cause");
+  }
+}

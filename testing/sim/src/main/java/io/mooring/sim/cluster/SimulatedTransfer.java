@@ -1,0 +1,240 @@
+package io.mooring.sim.cluster;
+
+import io.mooring.peer.ChunkWindow;
+import io.mooring.peer.SnapshotSink;
+import io.mooring.peer.SnapshotSource;
+import io.mooring.raft.core.Message;
+import io.mooring.simulated.SimScheduler.SimLoop;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends a Raft snapshot from one process to another in chunks, as the {@code peer} package does.
+ * The transfer resumes if its connection breaks, and fails if either process dies or the link
+ * between them stays down. Unless it is canceled, it notifies the sender exactly once when it ends.
+ */
+final class SimulatedTransfer {
+
+  /** The term of a snapshot that is sent for a repair instead of at Raft's request. */
+  static final long REPAIR_TERM = 0;
+
+  private static final int MAX_RESUMES = 5;
+  private static final long RESUME_NS = 500 * Settings.MS;
+
+  private final SimulatedNetwork network;
+  private final Incarnation from;
+  private final long toId;
+  private final long term;
+  private final SnapshotSource source;
+  private @Nullable Receiver to;
+  private SnapshotSource.@Nullable Outgoing opened;
+  private SnapshotSink.@Nullable Incoming arriving;
+  private final ChunkWindow window = new ChunkWindow();
+  private final long id;
+
+  /** The receiver's position on the current stream. */
+  private long loadedChunks;
+
+  private int resumes;
+  private boolean ended;
+
+  /** The receiving process, which is either running Raft or repairing its member. */
+  record Receiver(SimulatedMember member, SimLoop peerLoop, SnapshotSink sink) {}
+
+  SimulatedTransfer(
+      SimulatedNetwork network, Incarnation from, long toId, long term, SnapshotSource source) {
+    this.network = network;
+    this.from = from;
+    this.toId = toId;
+    this.term = term;
+    this.source = source;
+    this.id = from.peerLoop.nowNs() | 1;
+  }
+
+  void begin() {
+    from.peerLoop.execute(
+        () -> source.open(from.peerLoop).onSuccess(this::connect).onFailure(cause -> finish()));
+  }
+
+  private void connect(SnapshotSource.Outgoing state) {
+    SimulatedMember receiver = network.world().member(toId);
+    Receiver there = receiver == null ? null : receiver.receiver(term);
+    if (ended || there == null) {
+      state.close();
+      finish();
+      return;
+    }
+    opened = state;
+    to = there;
+    Message.InstallSnapshot message =
+        new Message.InstallSnapshot(from.member.id, toId, term, state.metadata());
+    SnapshotSink.Header header =
+        new SnapshotSink.Header(message, state.minBytes(), id, window.rewind());
+    toReceiver(there, () -> arrive(there, header));
+  }
+
+  private void toReceiver(Receiver there, Runnable task) {
+    network.sendOver(this, new SimulatedNetwork.Link(from.member.id, toId), there.peerLoop, task);
+  }
+
+  private void toSender(Runnable task) {
+    network.sendOver(this, new SimulatedNetwork.Link(toId, from.member.id), from.peerLoop, task);
+  }
+
+  private void arrive(Receiver there, SnapshotSink.Header header) {
+    SnapshotSink.Incoming taken = ended ? null : there.sink.begin(there.peerLoop, header);
+    if (taken == null) {
+      finish();
+      return;
+    }
+    arriving = taken;
+    loadedChunks = header.firstChunk();
+    if (loadedChunks > 0) {
+      network.world().count("resumed transfer");
+    }
+    toSender(this::next);
+  }
+
+  private void next() {
+    SnapshotSource.Outgoing state = opened;
+    Receiver there = to;
+    if (ended || state == null || there == null) {
+      return;
+    }
+    byte[] unsent = window.poll();
+    if (unsent != null) {
+      byte[] sent = network.shouldCorruptChunk() ? corrupt(unsent) : unsent;
+      toReceiver(there, () -> receiveChunk(there, sent));
+      return;
+    }
+    state
+        .next()
+        .onFailure(cause -> finish())
+        .onSuccess(
+            chunk -> {
+              if (chunk == null) {
+                finish(); // the receiver recognizes the last chunk, so this is an error
+              } else {
+                window.add(chunk);
+                next();
+              }
+            });
+  }
+
+  private byte[] corrupt(byte[] chunk) {
+    network.world().fault("damaged chunk");
+    byte[] corrupt = chunk.clone();
+    corrupt[corrupt.length / 2] ^= 4;
+    return corrupt;
+  }
+
+  private void receiveChunk(Receiver there, byte[] chunk) {
+    SnapshotSink.Incoming sink = arriving;
+    if (ended || sink == null) {
+      return;
+    }
+    sink.chunk(chunk)
+        .onFailure(
+            cause -> {
+              source.rejected();
+              finish();
+            })
+        .onSuccess(
+            last -> {
+              if (ended) {
+                return;
+              }
+              if (last) {
+                there.member.engines.incomingFlaw = from.diverged ? Flaw.DIVERGED : Flaw.NONE;
+                arriving = null; // from here on, Raft decides
+                sink.install()
+                    .onComplete(
+                        done -> {
+                          boolean installed = done.succeeded() && done.result();
+                          network.world().count(installed ? "installed" : "not installed");
+                          toSender(this::finish);
+                        });
+              } else {
+                loadedChunks++;
+                toSender(this::acknowledged);
+              }
+            });
+  }
+
+  private void acknowledged() {
+    window.acknowledge(loadedChunks);
+    next();
+  }
+
+  /**
+   * Handles a broken connection by reconnecting after a delay. The receiver notices only every
+   * second break.
+   */
+  void onConnectionBroken() {
+    SnapshotSource.Outgoing state = opened;
+    if (ended || state == null || !window.isResumable() || ++resumes > MAX_RESUMES) {
+      finish();
+      return;
+    }
+    if (resumes % 2 == 1) {
+      suspendReceiver();
+    }
+    from.peerLoop.timer(RESUME_NS, () -> connect(state));
+  }
+
+  boolean isResumable() {
+    return window.isResumable();
+  }
+
+  boolean isTo(long memberId) {
+    return toId == memberId;
+  }
+
+  boolean isSentBy(Incarnation incarnation) {
+    return from == incarnation;
+  }
+
+  boolean isFrom(SimulatedMember member) {
+    return from.member == member;
+  }
+
+  void onProcessDied(SimulatedMember member) {
+    if (member == from.member) {
+      finish();
+    } else if (to != null && member == to.member) {
+      arriving = null;
+      finish();
+    }
+  }
+
+  /** Ends the transfer, whether it succeeded or failed, and notifies the sender. */
+  void finish() {
+    if (!ended) {
+      cancel();
+      if (term != REPAIR_TERM) {
+        from.peerLoop.execute(() -> from.raft.snapshotSent(toId));
+      }
+    }
+  }
+
+  /** Ends the transfer without notifying the sender. */
+  void cancel() {
+    if (ended) {
+      return;
+    }
+    ended = true;
+    network.onTransferEnded(this);
+    SnapshotSource.Outgoing state = opened;
+    if (state != null) {
+      state.close();
+    }
+    suspendReceiver();
+  }
+
+  private void suspendReceiver() {
+    SnapshotSink.Incoming sink = arriving;
+    Receiver there = to;
+    if (sink != null && there != null) {
+      there.peerLoop.execute(sink::suspend);
+    }
+  }
+}
