@@ -66,6 +66,8 @@ final class ResourceMeter {
   private final Metric cpu;
   private final Metric memory =
       Metric.bytes("Resident memory", "including cached pages of the database files");
+
+  // Titles are stable identifiers in the JSON report. Labels maps this one to "Anonymous RSS".
   private final Metric anonymousRss =
       Metric.bytes("Memory of its own", "resident memory, excluding file-backed pages")
           .forCriterion(Criterion.MEMORY);

@@ -26,6 +26,8 @@ final class SizeBench extends Workload {
 
   private final Metric resident =
       Metric.bytes("Resident memory", "including cached pages of the database files");
+
+  // Titles are stable identifiers in the JSON report. Labels maps this one to "Anonymous RSS".
   private final Metric own =
       Metric.bytes("Memory of its own", "resident memory, excluding file-backed pages")
           .forCriterion(Criterion.MEMORY);

@@ -33,8 +33,10 @@ import org.jspecify.annotations.Nullable;
  * benchmark.
  *
  * <ul>
- *   <li>{@link #loadClasses} loads the classes that the main requests use, for the class archive.
- *   <li>{@link #main} shows the JVM which methods are hot, once after each build.
+ *   <li>{@link #loadClasses} loads the classes that the main requests use, for the JVM's class data
+ *       sharing (CDS) archive.
+ *   <li>{@link #main} trains the JVM once after each build, by running a workload from which it
+ *       records the hot methods.
  *   <li>{@link #warmUp} makes a trained JVM compile those methods when a member starts.
  * </ul>
  */
@@ -62,14 +64,14 @@ public final class TrainingLoad {
   /** Fraction of the training time spent delivering events to watchers. */
   private static final double WATCH_FRACTION = 0.15;
 
-  // Per member and per second of training.
+  // Workload sizes for each member, multiplied by the training's duration in seconds.
   private static final int EUREKA_INSTANCES = 450;
   private static final int CONSUL_INSTANCES = 50;
   private static final int CONSUL_PUTS = 600;
 
   /**
-   * Training runs at the lowest CPU priority, so a request may time out and fail a compatibility
-   * API's writes.
+   * Maximum attempts at each Eureka or Consul workload. Training runs at the lowest CPU priority,
+   * so a request may time out, which fails the attempt.
    */
   private static final int COMPATIBILITY_API_ATTEMPTS = 3;
 
@@ -118,7 +120,8 @@ public final class TrainingLoad {
       IntPredicate more =
           Waits.during(limits.seconds)
               .and(number -> number < limits.startups && limits.hasTime.getAsBoolean());
-      // The deploy uses the JDK's TLS provider, which members also use for peer connections.
+      // The clients that replace instances use the JDK's TLS provider, which members also use for
+      // peer connections.
       try (TransientClients clients =
               new TransientClients(crowd, member, RegistryShape.fleet(200), CONCURRENT_STARTUPS);
           RegistryClients deploy = new RegistryClients(user, member, RegistryShape.fleet(20))) {
@@ -137,8 +140,8 @@ public final class TrainingLoad {
   }
 
   /**
-   * Sends requests in a closed loop, alongside normal traffic. Closing the registry stops that
-   * traffic.
+   * Sends requests in a closed loop, alongside normal traffic. That traffic stops when its {@link
+   * RegistryClients} are closed.
    */
   private static String sendRequests(GrpcConnector connector, List<Endpoint> member, Limits limits)
       throws IOException {
@@ -150,7 +153,7 @@ public final class TrainingLoad {
       var unused =
           registry
               .register()
-              .thenRun(() -> traffic.start(/* perSecond= */ 1_000, /* mostInFlight= */ 8));
+              .thenRun(() -> traffic.start(/* perSecond= */ 1_000, /* maxInFlight= */ 8));
       load.prepare(1);
       ClientPool.PhaseListener enough =
           (seconds, responses) -> responses >= limits.requests || !limits.hasTime.getAsBoolean();
@@ -271,7 +274,7 @@ public final class TrainingLoad {
       registry.register().join();
       registry.watch().join();
       OpenLoopTraffic traffic = new OpenLoopTraffic(registry);
-      traffic.start(/* perSecond= */ 1_500, /* mostInFlight= */ 32);
+      traffic.start(/* perSecond= */ 1_500, /* maxInFlight= */ 32);
       Waits.pause(NORMAL_MILLIS);
       traffic.stop(TTL_SECONDS).join();
     }

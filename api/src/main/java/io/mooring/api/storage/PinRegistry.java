@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks pinned revisions, which must stay readable even after compaction has passed them. Each pin
- * has an owner and a deadline. An engine removes history only below the lowest pin. A broken pin
- * protects nothing, so its owner must check {@link Pin#broken()} before trusting a read.
+ * has an owner and a deadline. An engine removes history only below the lowest pin. A pin is
+ * <i>broken</i> once it expires or is invalidated early. It then protects nothing, so its owner
+ * must check {@link Pin#broken()} before trusting a read.
  *
  * <p>Thread-safe. Times are in nanoseconds on a monotonic clock.
  */

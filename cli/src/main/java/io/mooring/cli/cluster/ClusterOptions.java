@@ -129,7 +129,8 @@ final class ClusterOptions {
   static void rejectExtraArguments(List<String> arguments, int expected) {
     if (arguments.size() > expected) {
       throw UsageException.invalid(
-          ConfigException.unexpectedArgument(arguments.get(expected), /* besideLogin= */ false));
+          ConfigException.unexpectedArgument(
+              arguments.get(expected), /* nextToCredentials= */ false));
     }
   }
 

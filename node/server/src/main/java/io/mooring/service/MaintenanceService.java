@@ -248,8 +248,8 @@ public final class MaintenanceService {
   }
 
   /**
-   * Tries to catch up with ReadIndex, and returns whether this member has every acknowledged write.
-   * Never fails.
+   * Waits briefly for a linearizable read (ReadIndex), and returns whether this member has every
+   * acknowledged write. Never fails.
    */
   private Future<Boolean> catchUp(CallContext context) {
     if (consensus.status().leaderId() == 0) {
@@ -322,9 +322,9 @@ public final class MaintenanceService {
   }
 
   /**
-   * Serves Maintenance.Downgrade. There is no older version whose members could join, so every
-   * target is rejected with etcd's error for an invalid target, and there is never anything to
-   * cancel.
+   * Serves Maintenance.Downgrade. Members of an older version could not join the cluster, so every
+   * target version is rejected with etcd's error for an invalid target, and there is never a
+   * downgrade to cancel.
    */
   public Future<ReplyBuffer> downgrade(CallContext context, DowngradeRequest request) {
     return access

@@ -8,8 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Breaks expired pins, so that a slow or abandoned reader can delay the removal of old revisions
- * only for a limited time. Runs on the background event loop of every member.
+ * Breaks (invalidates) expired revision pins, so that a slow or abandoned reader can delay the
+ * removal of old revisions only for a limited time. Runs on the background event loop of every
+ * member.
  *
  * <p>With space-based compaction, the delay is also limited by space. A pin is broken once writes
  * have used three quarters of the space that the member had left when a compaction passed that pin.

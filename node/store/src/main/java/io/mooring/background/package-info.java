@@ -1,8 +1,9 @@
 /**
- * A member's periodic tasks. The leader compacts automatically, while every member breaks expired
- * pins, logs the state of the cluster, and detects its own removal. All tasks run on the background
- * event loop, use its monotonic clock, and change replicated state only through proposals. Start
- * with {@link io.mooring.background.AutoCompaction}.
+ * A member's periodic tasks. The leader compacts automatically, while every member invalidates
+ * expired revision pins (which keep compacted history readable), logs the state of the cluster, and
+ * detects its own removal. All tasks run on the background event loop, use its monotonic clock, and
+ * change replicated state only through proposals. Start with {@link
+ * io.mooring.background.AutoCompaction}.
  *
  * <p>Internal: not a supported API.
  */

@@ -16,10 +16,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Applies the committed entries that the engine is missing at startup. It works in 8 MiB chunks,
- * applying each before it reads the next, so that memory stays bounded however much is missing.
- * Entries after the recorded commit index go to the core, which determines whether they are
- * committed.
+ * At startup, applies the committed entries that the storage engine is missing. It works in 8 MiB
+ * chunks, applying each before it reads the next, so that memory stays bounded however much is
+ * missing. Entries after the recorded commit index go to the Raft core, which determines whether
+ * they are committed.
  *
  * <p>Runs on the Raft event loop, under the driver's error handling. Files are read on the log
  * thread.
@@ -28,7 +28,7 @@ final class LogReplay {
 
   private static final long CHUNK_BYTES = 8L << 20;
 
-  /** Size of the applied entries to keep in memory for slightly lagging members. */
+  /** Maximum total size of the applied entries kept in memory for slightly lagging members. */
   private static final long RETAINED_BYTES = 16L << 20;
 
   private final SegmentLog openedLog;
@@ -84,9 +84,9 @@ final class LogReplay {
   }
 
   /**
-   * Called when the state machine has published a view. The same view may arrive twice: if it is
-   * published just as the turn for the previous view begins, that turn already sees it, and its own
-   * turn still follows.
+   * Called when the state machine has published a view. The same view may arrive twice, because the
+   * driver passes the latest view when it handles a notification. A late notification can therefore
+   * deliver the next view before that view's own notification does.
    */
   void applied(View view) {
     if (applying && view.appliedIndex() == handedOut.index()) {
@@ -103,8 +103,9 @@ final class LogReplay {
    */
   RaftStart result(Configuration configuration, View view) {
     if (!retained.isEmpty() && InitialEntries.needsSnapshot(base.index(), view)) {
-      base =
-          EntryId.of(retained.remove()); // otherwise the core would send the whole log from memory
+      // Drop the first entry, so that a new member is sent a Raft snapshot instead of the whole log
+      // from memory (R21).
+      base = EntryId.of(retained.remove());
     }
     return new RaftStart(
         openedLog.hardState(),

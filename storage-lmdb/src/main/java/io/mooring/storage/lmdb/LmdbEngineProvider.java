@@ -18,8 +18,8 @@ public final class LmdbEngineProvider implements EngineProvider {
   private static final int FORMAT_VERSION = 1;
 
   /**
-   * The overlay gets up to 1/8 of the heap, and the caches at most half as much, because LMDB
-   * relies on the OS page cache.
+   * The overlay, which buffers changes until they are merged into LMDB, gets up to 1/8 of the heap,
+   * and the caches at most half as much, because LMDB relies on the OS page cache.
    */
   private static final int HEAP_DIVISOR = 8;
 

@@ -11,7 +11,8 @@ import java.util.List;
 
 /**
  * The whole store as of one commit. It is immutable except for the links between rows. Only the
- * reclaimer clears links, and only where no reader of the root's epoch can follow them.
+ * {@link Reclaimer} clears links, and only those that no reader in the root's {@link ReaderEpoch}
+ * can follow.
  *
  * @param live the newest row of each existing key
  * @param dead the tombstone of each deleted key, for as long as the history needs it. This is a
@@ -20,9 +21,9 @@ import java.util.List;
  * @param heap the heap usage of the whole store
  * @param loggedBytes the bytes that commits have added since the engine was opened
  * @param tables the small tables, indexed by {@link Table#id()}
- * @param epoch shared by all roots with the same compact revision, which is also the epoch's
- *     number. Readers of older versions are counted in it, and the reclaimer removes nothing at or
- *     above the compact revision of an epoch that has readers
+ * @param epoch counts the readers of older versions. All roots with the same compact revision share
+ *     one epoch, whose number is that revision. While an epoch has readers, the reclaimer removes
+ *     nothing at or above its revision
  */
 record Root(
     EngineState state,

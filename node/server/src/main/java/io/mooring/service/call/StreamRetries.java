@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
  * messages, even one with a retryable status. It backs off for at most 100 ms.
  *
  * <p>jetcd and Mooring's client also reopen failed streams, but replace their token only after a
- * cancellation that reports it as invalid. A stale token therefore fails the stream only for the Go
- * client.
+ * cancellation that reports it as invalid. When a token is stale, the server therefore fails the
+ * stream for the Go client, but cancels the watcher for other clients.
  *
  * <p>An instance is confined to one client event loop.
  */
@@ -30,8 +30,9 @@ public final class StreamRetries {
   private static final long LOGIN_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /**
-   * Streams that share a token all retry within this time. A token that is used later than that is
-   * static.
+   * How long after a token's first rejection its streams are still told to retry. All streams that
+   * share the token retry within this time, so a client that presents it later is assumed to have a
+   * fixed token that it cannot refresh.
    */
   private static final long TOKEN_RETRY_NS = TimeUnit.SECONDS.toNanos(2);
 

@@ -12,8 +12,9 @@ import io.mooring.api.storage.EngineConfig;
 record CacheSizes(long rowBytes, long filterBytes, long metadataBytes) {
 
   /**
-   * A member reserves its heap size divided by this number, or half of the {@code cache-bytes}
-   * option.
+   * By default the caches may use 1/32 of the heap, or half of their nominal size if that is more.
+   * If the {@code cache-bytes} option is set, they get half of the nominal size regardless of the
+   * heap.
    */
   private static final int HEAP_DIVISOR = 32;
 

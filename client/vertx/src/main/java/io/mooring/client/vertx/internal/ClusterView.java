@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster's nodes and consumers, as reported by a single watch. Vert.x gets all of its consumer
- * lists from here, so they never go back in time. Confined to the loop.
+ * lists from here, so they never go back in time. Confined to the cluster manager's {@link
+ * SerialExecutor}.
  */
 public final class ClusterView {
   /** How long a response waits for a lagging watch. */

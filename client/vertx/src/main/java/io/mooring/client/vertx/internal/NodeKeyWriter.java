@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It tracks the keys that should exist and writes those that may differ, one transaction at a
  * time. This keeps each key's changes in order and batches bursts, and rejoining after the lease
- * has expired is just a matter of rewriting all keys. Confined to the loop.
+ * has expired is just a matter of rewriting all keys. Confined to the cluster manager's {@link
+ * SerialExecutor}.
  */
 public final class NodeKeyWriter {
   /** Keeps a batch below a server's default limits of 128 operations and 1.5 MiB. */

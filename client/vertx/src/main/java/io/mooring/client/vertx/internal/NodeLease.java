@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lease for a node's keys, which is renewed until the store reports that it is gone. Confined
- * to the loop.
+ * The lease for a Vert.x node's keys. It is renewed until the store reports that it is gone.
+ * Confined to the cluster manager's {@link SerialExecutor}.
  *
  * <p>A session is not suitable here. It gives up its lease after one TTL without a response,
  * whereas a store that recovers from an outage resets every lease to its full TTL.

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Implements Vert.x's locks with the client's locks, on a session that the first request opens. A
  * node's requests and releases for a given lock reach the store one at a time and in order.
- * Confined to the loop.
+ * Confined to the cluster manager's {@link SerialExecutor}.
  */
 public final class SharedLocks {
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
