@@ -35,7 +35,7 @@ public final class BusiestClients {
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
   private static final int DEFAULT_CLIENTS = 20;
 
-  /** The most clients in a member's report, and in a response. */
+  /** The maximum number of clients in a member's report and in a response. */
   private static final int MAX_CLIENTS = 1_000;
 
   private static final Map<String, ToDoubleFunction<Load>> SORT_KEYS =
@@ -118,7 +118,7 @@ public final class BusiestClients {
     this.readers = readers;
   }
 
-  /** Responds to the queries of other members from now on. */
+  /** Registers the peer query handler. */
   void addTopic() {
     inquiries.register(
         TOPIC,

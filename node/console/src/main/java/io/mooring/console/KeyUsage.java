@@ -35,7 +35,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class KeyUsage {
 
-  /** The most children that a result can list. */
+  /** The maximum number of children in a result. */
   static final int MAX_LIMIT = 1_000;
 
   /** How many children an eviction retains. */
@@ -44,7 +44,7 @@ final class KeyUsage {
   /** Children whose names are longer are grouped by this many leading bytes. */
   private static final int MAX_NAME_BYTES = 256;
 
-  /** The most heap that a scan uses. */
+  /** The maximum heap usage of a scan. */
   static final long HEAP_BYTES = 4L * KEPT_CHILDREN * (MAX_NAME_BYTES + 160);
 
   private static final int STEP_RECORDS = 2_000;
@@ -232,7 +232,10 @@ final class KeyUsage {
     total.liveBytes += bytes;
   }
 
-  /** Time matters too, because an engine may read a large value or wait for the disk per record. */
+  /**
+   * Limits a step by time as well as by record count, because each record may involve a large value
+   * or a disk read.
+   */
   private static boolean endsStep(ReadableKeys keys, int records) {
     return records == STEP_RECORDS || (records > 0 && keys.elapsedNs() > STEP_NS);
   }

@@ -147,7 +147,7 @@ public record MemberStats(
     for (Member other : view.members().list()) {
       String id = Long.toHexString(other.getID());
       long match = links.matchIndex(other.getID());
-      if (match > 0) { // a new leader has 0 for each member until it responds
+      if (match > 0) { // A new leader's match index for a member is 0 until that member responds.
         matches.put(id, match);
       }
       PeerMeter peer = peers.get(other.getID());

@@ -112,7 +112,10 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
 
   private final AtomicBoolean reloadRequested = new AtomicBoolean();
 
-  /** The large deletes since the last reload, to which the next one attributes missing keys. */
+  /**
+   * The large deletes since the last reload. The next reload uses them to determine why a key is
+   * missing.
+   */
   private final Queue<Reloader.LargeDelete> largeDeletes = new ConcurrentLinkedQueue<>();
 
   /** Whether {@link #processBatch} is scheduled or running. */
@@ -220,7 +223,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     return admissions;
   }
 
-  /** See {@link Settings}. */
+  /** Returns {@link Settings#orphanRetentionNs}. */
   public long orphanRetentionNs() {
     return orphanRetentionNs;
   }

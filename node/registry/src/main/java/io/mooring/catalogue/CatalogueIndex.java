@@ -56,8 +56,8 @@ public final class CatalogueIndex {
   private final DepartureLog departureLog;
 
   /**
-   * Departures since the last view. They are logged with the next, unless they turn out to be
-   * moves.
+   * Departures since the last view. They are logged when the next view is published, unless they
+   * turn out to be moves.
    */
   private final List<Change> unlogged = new ArrayList<>();
 
@@ -152,7 +152,7 @@ public final class CatalogueIndex {
   /**
    * Records that a key is gone.
    *
-   * @param revision that of the resulting change
+   * @param revision the revision to report for the resulting change
    * @param deletion null if this member does not know which delete removed the key
    */
   void delete(byte[] key, long revision, @Nullable Deletion deletion) {

@@ -60,7 +60,10 @@ public final class DepartureLog {
     this.unixMs = unixMs;
   }
 
-  /** Returns the revision and key, which identify and order departures equally on all members. */
+  /**
+   * Returns a departure's position: its revision and key, which identify it and give the same order
+   * on all members.
+   */
   public static byte[] positionOf(Change departure) {
     return position(departure.revision(), departure.instance().key());
   }
@@ -93,8 +96,8 @@ public final class DepartureLog {
   }
 
   /**
-   * Adds departures and publishes them together. Of two records of the same departure it keeps the
-   * earlier one, because a lagging member applies a delete late.
+   * Adds departures and publishes them together. If a departure is already logged, the record with
+   * the earlier timestamp is kept, because a lagging member applies a delete late.
    */
   void addAll(List<Change> added) {
     for (Change departure : added) {

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 public final class Dependents {
 
   /**
-   * The origins of instances whose lease the client renews through the etcd API: those that write
-   * their own key, and those of the JSON API, which only uses a lease that the caller supplies.
+   * The origins whose clients renew their own leases through the etcd API: instances that write
+   * their own key, and the JSON API, which only uses a lease that the caller supplies.
    */
   private static final List<String> SELF_RENEWING_ORIGINS = List.of("", "api");
 

@@ -4,7 +4,9 @@ import io.mooring.config.catalogue.Layout;
 import java.util.Arrays;
 import java.util.List;
 
-/** Instance counts by status and by framework. The tally of a {@link Service} is never modified. */
+/**
+ * Instance counts by status and by framework. The counts of a {@link Service} are never modified.
+ */
 public final class InstanceCounts {
 
   private static final List<Layout> LAYOUTS = List.of(Layout.values());

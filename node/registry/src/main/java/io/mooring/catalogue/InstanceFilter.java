@@ -31,14 +31,14 @@ public final class InstanceFilter {
     return new InstanceFilter(readable, List.of());
   }
 
-  /** Returns a selection with an additional condition. */
+  /** Returns a filter with an additional condition. */
   public InstanceFilter and(Predicate<Instance> condition) {
     List<Predicate<Instance>> all = new ArrayList<>(conditions);
     all.add(condition);
     return new InstanceFilter(readable, all);
   }
 
-  /** Restricts the selection to instances that have the given metadata entry. */
+  /** Restricts the filter to instances that have the given metadata entry. */
   public InstanceFilter withMetadata(String key, String value) {
     byte[] keyBytes = key.getBytes(UTF_8);
     byte[] valueBytes = value.getBytes(UTF_8);
@@ -46,8 +46,8 @@ public final class InstanceFilter {
   }
 
   /**
-   * Restricts the selection to instances whose ID, endpoints, version or metadata values contain
-   * the text, ignoring case.
+   * Restricts the filter to instances whose ID, endpoints, version or metadata values contain the
+   * text, ignoring case.
    */
   public InstanceFilter containing(String text) {
     Predicate<String> found = containsIgnoringCase(text);
@@ -127,7 +127,7 @@ public final class InstanceFilter {
   }
 
   /**
-   * Returns a change as seen through this selection, or null if it is not visible. An instance that
+   * Returns a change as seen through this filter, or null if it is not visible. An instance that
    * starts matching appears as an arrival, and one that stops matching as a departure.
    *
    * @param service the only service of interest in the namespace, or null for all

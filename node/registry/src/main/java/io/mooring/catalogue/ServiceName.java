@@ -84,9 +84,8 @@ public record ServiceName(Namespace namespace, String name, boolean ofNodes) {
   }
 
   /**
-   * Returns the prefix that covers all of a source's keys that may belong to this service. It is
-   * followed by any narrower prefix that covers some of them, for a user who may not read the
-   * first.
+   * Returns the prefixes under which a source may store this service's keys. The first covers all
+   * of them. A narrower one may follow, for users who may not read the first.
    */
   public List<String> prefixesIn(Source source) {
     return KeyNames.prefixesOf(source, name).stream().map(namespace.root()::concat).toList();

@@ -43,7 +43,7 @@ public record ServiceProblem(
     }
   }
 
-  /** Returns the problems in all namespaces that are visible through a selection, worst first. */
+  /** Returns the problems in all namespaces that are visible through a filter, worst first. */
   public static List<ServiceProblem> allOf(
       CatalogueView view, InstanceFilter selection, long nowMs) {
     List<ServiceProblem> problems = new ArrayList<>();

@@ -51,8 +51,8 @@ import org.jspecify.annotations.Nullable;
 final class HealthChecker implements LeaderTask.Duty {
 
   /**
-   * Once a check is critical, another member confirms one in this many of the failures that would
-   * otherwise have no effect.
+   * Once a check is critical, only every Nth failure that would otherwise have no effect is
+   * confirmed by another member.
    */
   private static final int CONFIRM_EVERY = 3;
 

@@ -48,7 +48,11 @@ final class Redirects {
           new Probe.Options("GET", Map.of(), "", true, probe.options().verify(), "");
       Probe next = probe.withUrl(url, elsewhere);
       if (probe.isOnBehalfOfTarget()) {
-        next = next.onBehalfOf(from.host()); // a server addressed as localhost redirects there
+        next =
+            next.onBehalfOf(
+                from
+                    .host()); // A server that is addressed as localhost may also redirect to
+                              // localhost.
       }
       return next.target().equals(from) ? next.withUrl(next.url(), probe.options()) : next;
     } catch (URISyntaxException | IllegalArgumentException malformed) {

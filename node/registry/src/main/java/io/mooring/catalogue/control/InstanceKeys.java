@@ -106,10 +106,8 @@ final class InstanceKeys {
   }
 
   /**
-   * Returns a transaction that stores {@code wanted} if the keys are unchanged, or null if there is
-   * nothing to write.
-   *
-   * @param wanted null to remove the instance
+   * Returns a transaction that stores the draft if the keys are unchanged, or null if there is
+   * nothing to write. A null draft removes the instance.
    */
   @Nullable TxnBuilder write(@Nullable InstanceDraft wanted) {
     if (wanted == null) {

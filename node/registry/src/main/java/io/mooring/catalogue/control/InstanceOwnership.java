@@ -7,7 +7,7 @@ import io.mooring.catalogue.InstanceDraft;
 
 /**
  * Decides which API may modify an existing instance. APIs are named as in {@link
- * io.mooring.catalogue.Origin#via}. An instance that writes its own key belongs to no API.
+ * io.mooring.catalogue.InstanceOrigin#via}. An instance that writes its own key belongs to no API.
  *
  * <pre>
  *  the instance was registered                      replace, remove       modify in place

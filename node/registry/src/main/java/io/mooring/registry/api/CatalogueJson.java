@@ -236,8 +236,8 @@ public final class CatalogueJson {
   }
 
   /**
-   * Adds to a {@link #overrideResponse} whether the override will affect the instances' callers,
-   * with a warning if it may not.
+   * Adds a field to an {@link #overrideResponse} that says whether the override will affect the
+   * instances' callers, with a warning if it may not.
    */
   public static JsonObject withEffect(JsonObject response, List<Instance> instances) {
     List<String> foreign =

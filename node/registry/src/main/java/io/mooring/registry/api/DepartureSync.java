@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
  * Copies the other members' {@link DepartureLog}s into this member's. Nothing is stored on disk.
  *
  * <p>A member pulls once before it opens its client ports, so departures survive a rolling restart.
- * It also pulls before each list of changes, which fills any gap that a Raft snapshot has left, and
- * corrects the times of deletes that it applied late. Each pull continues where the last one from
- * that member ended, and concurrent requests share it. No leader is needed.
+ * It also pulls before it serves each list of changes, which fills any gap that a Raft snapshot has
+ * left and corrects the times of deletes that it applied late. Each pull resumes where the previous
+ * pull from that member ended, and concurrent requests share one pull. No leader is needed.
  */
 public final class DepartureSync {
 
@@ -36,14 +36,14 @@ public final class DepartureSync {
 
   private static final String TOPIC = "departures";
 
-  /** Keeps the encoding of a page from delaying other work on the peer loop. */
+  /** Keeps the encoding of a page from delaying other work on the peer event loop. */
   private static final long PAGE_BYTES = 128 << 10;
 
   private final Loop loop;
   private final MemberSurvey.Cluster cluster;
   private final Catalogue catalogue;
 
-  /** Confined to the loop. */
+  /** Confined to the event loop. */
   private final Map<Long, Peer> peers = new HashMap<>();
 
   public DepartureSync(Loop loop, MemberSurvey.Cluster cluster, Catalogue catalogue) {
@@ -74,9 +74,9 @@ public final class DepartureSync {
   }
 
   /**
-   * Copies what is new from all other members. Any thread.
+   * Copies new departures from all other members. May be called from any thread.
    *
-   * @param caller the loop on which the future completes
+   * @param caller the event loop on which the future completes
    * @return the names of the members that did not respond; never fails
    */
   public Future<List<String>> pull(Loop caller) {

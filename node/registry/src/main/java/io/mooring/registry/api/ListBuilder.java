@@ -121,7 +121,10 @@ final class ListBuilder {
     return page;
   }
 
-  /** Takes the total from the service's tally, so that instances on other pages are not visited. */
+  /**
+   * Takes the total from the service's instance counts, so that instances on other pages are not
+   * visited.
+   */
   private static void addToPage(
       Page<InstanceEntry> page, byte[] group, Service service, @Nullable Status status) {
     int count = status == null ? service.tally().total() : service.tally().count(status);

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Merges this member's history with the departure log, which also covers what it has missed. */
+/**
+ * Merges this member's change history with the departure log, which also contains departures that
+ * this member missed.
+ */
 final class RecentChanges {
 
   private RecentChanges() {}
@@ -50,8 +53,10 @@ final class RecentChanges {
   }
 
   /**
-   * A departure that a reload has found has the reload's revision. The actual delete removed the
-   * last version that this member saw, or a later one before that revision.
+   * Returns whether the departure log already contains a departure from the history. Their
+   * revisions may differ, because a departure detected by a reload carries the reload's revision. A
+   * logged departure therefore matches if it removed the last version that this member saw, or if
+   * it happened between that version and the reload.
    */
   private static boolean isLogged(Change change, Map<InstanceName, List<Change>> logged) {
     long written = change.instance().modRevision();

@@ -74,7 +74,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
   }
 
-  /** Is notified of each response, for logging. */
+  /** Receives a notification for each response, for logging. */
   @FunctionalInterface
   public interface Observer {
     /** {@code error} is null unless this is an error response. */
