@@ -31,8 +31,10 @@ final class ResourcePeaks {
   }
 
   /**
-   * Samples each member's disk, memory and open files. If a backup has delayed sampling, this
-   * sample fills all {@code points} overdue points of the timelines.
+   * Samples each member's disk, memory and open files.
+   *
+   * @param points how many timeline points this sample fills; more than one if a backup has delayed
+   *     sampling
    */
   void sample(int third, int points) throws IOException {
     List<Long> pids = servers.processes();

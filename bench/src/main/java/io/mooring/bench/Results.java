@@ -38,8 +38,9 @@ final class Results {
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm 'UTC'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   /**
-   * An idle engine leaves small writes unflushed, and merging its write backlog leaves unused space
-   * in its files. With less data than one backlog, those decide the comparison of database sizes.
+   * Minimum data size for comparing disk usage. An idle engine leaves small writes unflushed, and
+   * merging its write backlog leaves unused space in its files. With less data than one backlog,
+   * these effects dominate the comparison.
    */
   private static final long MIN_COMPARABLE_BYTES = EngineConfig.DEFAULT_MAX_BACKLOG_BYTES;
 

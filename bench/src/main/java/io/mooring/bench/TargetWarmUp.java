@@ -48,8 +48,8 @@ final class TargetWarmUp {
   private static final long BUSY_COMPILER_MS_PER_SECOND = 200;
 
   /**
-   * If every target's first round is its slowest, that counts as chance unless each is also below
-   * this fraction of its median.
+   * If every target's first round is its slowest, that is treated as noise unless each of those
+   * rounds is also below this fraction of the target's median.
    */
   private static final double SLOW_FIRST_ROUND = 0.85;
 

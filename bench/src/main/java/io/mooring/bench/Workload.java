@@ -53,7 +53,8 @@ abstract class Workload {
   final ProgressDisplay progress;
   final Set<String> warnings = new LinkedHashSet<>();
 
-  // Option groups. The last two belong to this workload; the others are shared through the setup.
+  // Option groups. The last two belong to this workload; the others are shared through the {@link
+  // WorkloadContext}.
   final StoreOptions store;
   final ClientOptions clients;
   final TopologyOptions cluster;

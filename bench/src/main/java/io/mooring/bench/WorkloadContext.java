@@ -38,7 +38,7 @@ record WorkloadContext(
   private static final double LOADED_KEYS_PER_SECOND = 40_000;
 
   /**
-   * Returns a setup with default options. All steps share {@code backups}, so each backup is read
+   * Returns a context with default options. All steps share {@code backups}, so each backup is read
    * once.
    */
   static WorkloadContext of(

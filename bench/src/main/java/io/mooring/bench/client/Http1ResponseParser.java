@@ -28,7 +28,7 @@ final class Http1ResponseParser {
     return status;
   }
 
-  /** Returns whether the last response had {@code GrpcConnection: close}. */
+  /** Returns whether the last response had {@code Connection: close}. */
   boolean closing() {
     return closing;
   }

@@ -93,15 +93,15 @@ final class ClientChannel {
   }
 
   /**
-   * Creates a link with a single connection, which is not open yet.
+   * Creates a channel with a single connection, which is not open yet.
    *
-   * @param number selects the first server, so that links spread evenly across the servers
+   * @param number selects the first server, so that channels spread evenly across the servers
    */
   ClientChannel(GrpcConnector connector, EventLoop loop, List<Endpoint> endpoints, int number) {
     this(connector, loop, endpoints, number, Style.BATCHED);
   }
 
-  /** Creates a link that imitates a client library. */
+  /** Creates a channel that imitates a client library. */
   ClientChannel(
       GrpcConnector connector, EventLoop loop, List<Endpoint> endpoints, int number, Style style) {
     this.connector = connector;

@@ -18,7 +18,10 @@ final class ConcurrentSteps {
   private int started;
   private int running;
 
-  /** {@code more} tests whether to run the step with a given number, and {@code step} starts it. */
+  /**
+   * Creates the steps without starting them. The predicate tests whether to run the step with a
+   * given number, and {@code step} starts it.
+   */
   ConcurrentSteps(IntPredicate more, IntFunction<CompletionStage<?>> step) {
     this.more = more;
     this.step = step;

@@ -34,7 +34,7 @@ interface Operation {
 
   void write(ByteBuf out, OperationState exchange);
 
-  /** Reads one response message, and records any error in the exchange. */
+  /** Reads one response message, and records any error in the {@link OperationState}. */
   void read(ByteBuf reply, OperationState exchange);
 
   /** Verifies the responses of a finished step, and returns whether the operation is complete. */

@@ -28,8 +28,9 @@ public final class PeriodicCompactor {
   private long compactedRevision;
 
   /**
-   * Creates a compactor for one store. {@code wantedSeconds} is the approximate period, or 0 to
-   * disable compaction.
+   * Creates a compactor for one store.
+   *
+   * @param wantedSeconds the approximate period, or 0 to disable compaction
    */
   public PeriodicCompactor(GrpcConnector admin, double wantedSeconds) {
     this.admin = admin;

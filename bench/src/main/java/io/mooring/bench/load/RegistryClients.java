@@ -148,8 +148,8 @@ public final class RegistryClients implements AutoCloseable {
   }
 
   /**
-   * Opens all connections, for {@code atOnce} links at a time. The future fails if any cannot be
-   * opened.
+   * Opens all connections, for a limited number of channels at a time. The future fails if any
+   * cannot be opened.
    */
   public CompletableFuture<Void> connect(int atOnce) {
     return new ConcurrentSteps(i -> i < allLinks.size(), i -> allLinks.get(i).connect())

@@ -67,7 +67,7 @@ final class Renewals {
   /**
    * Creates the renewal state for instances that have no leases yet.
    *
-   * @param links the links, to which instances are assigned round-robin
+   * @param links the channels, to which instances are assigned round-robin
    * @param onExpired receives each instance whose renewal response says that its lease has expired
    */
   Renewals(EventLoop loop, RegistryShape shape, List<ClientChannel> links, IntConsumer onExpired) {

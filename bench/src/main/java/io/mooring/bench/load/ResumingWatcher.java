@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client that watches one or more prefixes on its own stream. If the connection is lost, it
- * resumes on the next server after the last revision it saw, until its link is closed.
+ * resumes on the next server after the last revision it saw, until its channel is closed.
  *
  * <p>Each value contains a decimal change number, usually at the start; a value without one does
  * not count as a change. Responses are parsed by hand, because with a thousand watchers, message

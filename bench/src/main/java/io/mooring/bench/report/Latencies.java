@@ -28,7 +28,7 @@ public final class Latencies {
   /**
    * Creates an empty histogram.
    *
-   * @param subject what is timed, such as {@code PeerRequestHandler at the fixed rate}
+   * @param subject what is timed, such as {@code Requests at the fixed rate}
    */
   public Latencies(String subject) {
     this.subject = subject;

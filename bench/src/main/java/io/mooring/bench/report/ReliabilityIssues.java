@@ -10,7 +10,10 @@ import java.util.Set;
  */
 public record ReliabilityIssues(Set<ReliabilityIssue> all, Set<String> warmingUp) {
 
-  /** The largest factor by which an engine may still gain on another that had the same warm-up. */
+  /**
+   * The largest factor by which further warm-up may improve an engine relative to another that had
+   * the same warm-up.
+   */
   private static final double MAX_GAIN = 2;
 
   boolean isReliable(CriterionResult result) {

@@ -295,8 +295,8 @@ public final class LocalServers implements Target {
   }
 
   /**
-   * Kills all members for a workload that doesn't need them. Their exit is not reported as a {@link
-   * #exitLog}.
+   * Kills all members for a workload that doesn't need them. {@link #exitLog} does not report their
+   * exit.
    */
   public void killAndForget() {
     killAll();
