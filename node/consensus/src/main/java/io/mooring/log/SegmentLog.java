@@ -162,16 +162,20 @@ public final class SegmentLog {
     return segments.get(0).previous();
   }
 
-  /** The entry that was at the anchor index when the log was opened, or null if there was none. */
+  /**
+   * The entry that was at the anchor index (the engine's applied index, as passed to {@link #open})
+   * when the log was opened, or null if there was none.
+   */
   public @Nullable EntryId anchor() {
     return opened.anchor();
   }
 
   /**
-   * Returns the entry immediately before the anchor's segment. That segment was scanned when the
-   * log was opened, so replay can start there at no extra cost and retain some applied entries for
-   * other members. If a new leader has since replaced that entry, it no longer exists in any log,
-   * and the anchor itself is returned.
+   * Returns the entry immediately before the segment that contains the {@linkplain #anchor anchor},
+   * the last entry that the engine had applied at startup. That segment was scanned when the log
+   * was opened, so replay can start there at no extra cost and retain some applied entries for
+   * other members. If a new leader has since replaced the entry before the segment, that entry no
+   * longer exists in any log, and the anchor itself is returned.
    */
   public EntryId beforeAnchor() {
     EntryId anchor = Check.present(opened.anchor(), "the log does not have its anchor (S10)");

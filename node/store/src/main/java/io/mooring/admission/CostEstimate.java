@@ -20,8 +20,8 @@ import java.util.List;
  * <ul>
  *   <li>A revision is one engine commit, so all its changes are on the heap at the same time.
  *   <li>A delete writes a tombstone for each key, to both the history and the key index.
- *   <li>An engine may keep a version that predates the compact revision only in its index. Before
- *       replacing such a version, it copies it for reads at older revisions.
+ *   <li>An engine may store a version that predates the compact revision in its index alone. Before
+ *       replacing such a version, the engine copies it for reads at older revisions.
  *   <li>For the same reason, a compaction copies the versions that were written before its revision
  *       and replaced after it. Compacting to the latest revision copies nothing.
  *   <li>A put with {@code ignore_value} rewrites the stored value.

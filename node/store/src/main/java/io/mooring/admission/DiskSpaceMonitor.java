@@ -71,7 +71,7 @@ public final class DiskSpaceMonitor extends Periodic {
   /** On a small disk, the floor is the disk size divided by this. */
   static final int FLOOR_DIVISOR = 8;
 
-  /** The floor divided by this must be free outside the engine's files. */
+  /** The fraction of the floor (1/4) that must be free outside the engine's files. */
   private static final int OUTSIDE_FILES_DIVISOR = 4;
 
   /** Number of maximum-size requests that the log may have to accept before the alarm is raised. */
@@ -80,11 +80,15 @@ public final class DiskSpaceMonitor extends Periodic {
   /** Placeholder statistics for an engine that is being closed or replaced. */
   private static final EngineStats NO_ENGINE = new EngineStats(0, 0, 0, 0, 0, 0, 0, 0);
 
-  /** Deletes always leave the floor divided by this for the compaction that follows them. */
+  /**
+   * The fraction of the floor (1/8) that deletes always leave free for the compaction that follows
+   * them.
+   */
   private static final int COMPACTION_RESERVE_DIVISOR = 8;
 
   /**
-   * Deletes may always use the free space divided by this, even if the engine expects to need it.
+   * The fraction of the free space (1/8) that deletes may always use, even if the engine expects to
+   * need it.
    */
   private static final int MIN_DELETE_DIVISOR = 8;
 

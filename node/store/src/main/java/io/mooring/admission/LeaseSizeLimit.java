@@ -31,10 +31,13 @@ final class LeaseSizeLimit {
   /** Average number of measurements while a lease grows from empty to the limit. */
   private static final int SAMPLES = 64;
 
-  /** All members' windows together hold the revision limit divided by this. */
+  /**
+   * The fraction of the heap limit for one revision (1/32) that all members' {@link LeaseWindow}s
+   * hold together.
+   */
   private static final int WINDOW_DIVISOR = 32;
 
-  /** A lease is large once it reaches the revision limit divided by this. */
+  /** The fraction of the heap limit for one revision (1/4) at which a lease counts as large. */
   private static final int LARGE_DIVISOR = 4;
 
   /** Delay before a full lease is measured again, in case its keys have been deleted. */

@@ -53,9 +53,9 @@ public final class SpaceAlarms extends Periodic {
   static final long CLEAR_DELAY_NS = 1_000_000_000;
 
   /**
-   * A defragmentation restarts the {@link #CLEAR_DELAY_NS} delay until space has been available for
-   * this long. The alarm thus outlasts a short defragmentation, but a long one doesn't block
-   * writes.
+   * The clear delay that replaces {@link #CLEAR_DELAY_NS} during a defragmentation, and for {@link
+   * #CLEAR_DELAY_NS} afterward. The alarm thus outlasts a short defragmentation, but a long one
+   * doesn't block writes.
    */
   static final long DEFRAGMENTING_CLEAR_DELAY_NS = 5_000_000_000L;
 
@@ -63,9 +63,9 @@ public final class SpaceAlarms extends Periodic {
   static final long UNREACHABLE_NS = 10_000_000_000L;
 
   /**
-   * The quota divided by this must be free before the alarm is cleared. A write that does not fit
-   * raises the alarm while almost its own size is still free, so a smaller margin would make the
-   * alarm flap. A small quota therefore needs a larger fraction: space for {@link
+   * The fraction of the quota (1/16) that must be free before the alarm is cleared. A write that
+   * does not fit raises the alarm while almost its own size is still free, so a smaller margin
+   * would make the alarm flap. A small quota therefore needs a larger fraction: space for {@link
    * Limits#REQUEST_BYTES}, up to half of the quota.
    */
   static final long CLEAR_MARGIN_DIVISOR = 16;
@@ -197,8 +197,8 @@ public final class SpaceAlarms extends Periodic {
   }
 
   /**
-   * Whether {@code sign}, which suggests that an alarm is obsolete, has been true at every check
-   * for {@code periodNs}.
+   * Whether a member's alarm has appeared obsolete at every check for {@code periodNs}, including
+   * this one.
    */
   private boolean hasPersisted(long raisedBy, boolean sign, long periodNs) {
     if (!sign) {

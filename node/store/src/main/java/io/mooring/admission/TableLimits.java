@@ -45,8 +45,8 @@ public final class TableLimits {
 
   private static final int URL_OVERHEAD_BYTES = 48;
 
-  // The limits are in units of 1/96 of the heap, because members report their revision limit, which
-  // is 32/96.
+  // The limits are in units of 1/96 of the heap. Members report their heap limit for one revision,
+  // which is 32 such units.
   private static final int REVISION_UNITS = 32;
   private static final int LEASE_UNITS = 24;
   private static final int AUTH_UNITS = 6;
@@ -59,7 +59,8 @@ public final class TableLimits {
   private static final long MIN_BYTES = 1 << 20;
 
   /**
-   * A grant with a {@link NoSpaceBypass.Claim} may exceed the limit by the limit divided by this.
+   * The fraction of the lease limit (1/16) by which a grant with a {@link NoSpaceBypass.Claim} may
+   * exceed it.
    */
   private static final int CLAIM_DIVISOR = 16;
 

@@ -116,7 +116,10 @@ public final class ApplyDriver implements Applier {
 
   private final Loop loop;
 
-  /** Replaced when a Raft snapshot is installed, and by a preview during a large delete. */
+  /**
+   * Replaced when a Raft snapshot is installed. During a large delete, this is the {@link
+   * LargeDeleteDriver}'s preview engine.
+   */
   private MvccEngine engine;
 
   private Machine machine;

@@ -69,8 +69,9 @@ final class EffectsRecorder implements Effects {
 
   /** Returns and clears the batch's events, grouped by revision. */
   List<RevisionEvents> takeRevisions() {
-    previousMemory.resize(0); // the event queues account for them from now on
-    command = Command.getDefaultInstance(); // it retains its log entry
+    previousMemory.resize(0); // the event queues account for the previous values from now on
+    command =
+        Command.getDefaultInstance(); // drop the command, which would keep its log entry in memory
     endRevision();
     if (revisions.isEmpty()) {
       return List.of();

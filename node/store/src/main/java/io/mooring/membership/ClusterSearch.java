@@ -143,7 +143,10 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
     return waitingFor;
   }
 
-  /** Fails once the search has finished, because this member may belong to a cluster by then. */
+  /**
+   * Describes this member to a peer. Fails once the search has finished, because this member may
+   * belong to a cluster by then.
+   */
   @Override
   public Future<ClusterDescription> describe(DescribeCluster request) {
     if (result.future().isComplete()) {
@@ -168,7 +171,10 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
     return Future.succeededFuture(response.build());
   }
 
-  /** The request applies only to the next round that starts, and is never persisted. */
+  /**
+   * Handles {@code mooring init}. The request applies only to the next round that starts, and is
+   * never persisted.
+   */
   @Override
   public Future<InitAnswer> init(InitRequest request, boolean certified) {
     if (result.future().isComplete()) {
@@ -191,8 +197,8 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
   }
 
   /**
-   * If all initial members have lost their disks, only a greeting reveals the members that joined
-   * later.
+   * Learns the cluster from a peer's connection handshake. If all initial members have lost their
+   * disks, this is the only way to find the members that joined later.
    */
   @Override
   public void greeted(PeerGreeting greeting) {

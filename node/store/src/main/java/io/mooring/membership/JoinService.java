@@ -169,8 +169,8 @@ public final class JoinService {
   }
 
   /**
-   * The linearizable read confirms that there is a quorum, and ensures that the view includes the
-   * changes made by earlier leaders.
+   * Makes one decision after a linearizable read. The read confirms that there is a quorum, and
+   * ensures that the view includes the changes made by earlier leaders.
    */
   private Future<Step> step(Function<Facts, Step> decision, long deadlineNs) {
     return consensus

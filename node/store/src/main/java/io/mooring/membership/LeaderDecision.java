@@ -263,7 +263,10 @@ public final class LeaderDecision {
     return !Collections.disjoint(some.getPeerURLsList(), other.getPeerURLsList());
   }
 
-  /** The learner limit makes the command fail if another learner is added first. */
+  /**
+   * Returns the change that adds a learner. Its learner limit makes the command fail if another
+   * learner is added first.
+   */
   private static Change add(Member joiningMember, int maxLearners) {
     AddMember.Builder add =
         AddMember.newBuilder()

@@ -100,8 +100,8 @@ public final class DeferralPolicy {
     // time.
 
     /**
-     * Returns the outage of one unresponsive member. The time limit runs from its start, because
-     * clients can switch to other members.
+     * Returns the outage of one unresponsive member. Its clients are expected back at most {@link
+     * #MAX_DEFERRAL_NS} after the outage began, because they can switch to other members.
      */
     static Outage ofMember(long beganNs, long untilNs) {
       long lengthNs = untilNs - beganNs;
@@ -109,8 +109,8 @@ public final class DeferralPolicy {
     }
 
     /**
-     * Returns an outage in which there is no leader or this process is paused. The time limit runs
-     * from its end.
+     * Returns an outage in which there is no leader or this process is paused. Clients are expected
+     * back at most {@link #MAX_DEFERRAL_NS} after it ended.
      */
     static Outage ofCluster(long beganNs, long untilNs) {
       long lengthNs = untilNs - beganNs;
@@ -129,11 +129,12 @@ public final class DeferralPolicy {
    * The leader's most recent pause.
    *
    * @param lengthNs 0 if there has been no pause
-   * @param earlierNs the length of the previous pause, if this one began within that pause's {@code
-   *     arrivalNs}. Older pauses do not count, so leases expire even if the process is paused
+   * @param earlierNs the length of the previous pause, if this one began within that pause's
+   *     renewal window. Older pauses do not count, so leases expire even if the process is paused
    *     repeatedly
    * @param resumedNs when the process resumed
-   * @param arrivalNs how long a renewal may take to arrive after that
+   * @param arrivalNs the renewal window: how long a renewal may take to arrive after the process
+   *     resumed
    */
   public record Pause(long lengthNs, long earlierNs, long resumedNs, long arrivalNs) {
 
@@ -176,8 +177,8 @@ public final class DeferralPolicy {
   }
 
   /**
-   * Probes qualify too, because the fault that blocks a service's probes may also have partitioned
-   * the previous leader.
+   * Whether an outage grants a grace period. Probes can qualify too, because the fault that blocks
+   * a service's probes may also have partitioned the previous leader.
    */
   private static boolean getsGracePeriod(Overdue overdue) {
     return overdue.kind == Kind.PROBE

@@ -51,8 +51,8 @@ final class AppliedViewSignal {
    *
    * @param wanted whether the loop has work to do as soon as more entries are applied
    * @param knownIndex the applied index that the loop has already processed
-   * @return whether a wanted view has already arrived, in which case the loop must continue
-   *     immediately
+   * @return whether the loop is waiting and a newer view has already arrived, in which case the
+   *     loop must continue immediately
    */
   boolean await(boolean wanted, long knownIndex) {
     awaited = wanted;

@@ -32,16 +32,16 @@ import org.jspecify.annotations.Nullable;
  * through three stages:
  *
  * <pre>
- *   held      until a leader accepts it
+ *   queued    until a leader accepts it
  *   inLog     until it is committed; matched by the sequence number in its entry
  *   applying  until the apply thread has responded to the caller
  * </pre>
  *
  * <p>Each caller gets exactly one response. A write that timed out may still be applied, in which
- * case its outcome is discarded. The queue is limited by count, and has separate byte limits for
- * the held writes and for those that this member has forwarded to a leader.
+ * case its outcome is discarded. The number of writes is limited, and there are separate byte
+ * limits for the queued writes and for those that this member has forwarded to a leader.
  *
- * <p><b>A held write is dropped when its call closes</b>, whether by deadline, cancellation or a
+ * <p><b>A queued write is dropped when its call closes</b>, whether by deadline, cancellation or a
  * closed connection. A client that has given up must not find its write applied hours later, when
  * quorum is restored.
  *
@@ -51,10 +51,10 @@ import org.jspecify.annotations.Nullable;
  * appended only by that term's leader, and its entry has term {@code t}. Terms never decrease along
  * the log (R6). Once an entry of a later term is committed, no entry of {@code t} can therefore be
  * committed after it, and a write that was not committed before it never will be. Such a write is
- * held again, and cannot be applied twice.
+ * requeued, and cannot be applied twice.
  *
  * <p>A leader may also reject forwarded writes, for example during a leadership transfer. It
- * reports that to the sender, and those writes are held again too.
+ * reports that to the sender, which requeues those writes too.
  */
 final class ProposalQueue {
 
@@ -65,7 +65,7 @@ final class ProposalQueue {
   private final ArrayDeque<Proposal> held = new ArrayDeque<>();
   private final MemoryAccount heldMemory;
 
-  /** Held membership changes, which the core accepts one at a time. */
+  /** Queued membership changes, which the core accepts one at a time. */
   private final ArrayDeque<Proposal> heldChanges = new ArrayDeque<>();
 
   private final Long2ObjectOpenHashMap<InLog> inLog = new Long2ObjectOpenHashMap<>();
@@ -74,7 +74,7 @@ final class ProposalQueue {
   private long sequence;
 
   /**
-   * Whether the leader has temporarily rejected writes, so that the held ones wait for {@link
+   * Whether the leader has temporarily rejected writes, so that the queued ones wait for {@link
    * #retry}.
    */
   private boolean paused;
@@ -155,8 +155,8 @@ final class ProposalQueue {
   }
 
   /**
-   * Proposes the held writes, or forwards them to the leader. While there is no leader or
-   * leadership is being transferred, they stay held until their calls close.
+   * Proposes the queued writes, or forwards them to the leader. While there is no leader or
+   * leadership is being transferred, they stay queued until their calls close.
    */
   void propose(Raft raft, long nowNs) {
     if (!changesPaused) {
@@ -191,7 +191,7 @@ final class ProposalQueue {
   }
 
   /**
-   * Numbers the held writes and returns their entries, stopping at the first one whose call has
+   * Numbers the queued writes and returns their entries, stopping at the first one whose call has
    * closed. On a leader the bytes are in the log, which has its own limit. A follower retains them
    * only for this queue, so it limits the bytes that it has forwarded but not yet seen committed.
    */
@@ -306,7 +306,7 @@ final class ProposalQueue {
   }
 
   /**
-   * Holds again the writes that are certainly lost, which are those proposed before {@link
+   * Requeues the writes that are certainly lost, which are those proposed before {@link
    * #committedTerm}.
    */
   private void requeueLost() {
@@ -332,7 +332,7 @@ final class ProposalQueue {
   }
 
   /**
-   * Handles the leader's rejection of forwarded writes. They are held again if a retry can succeed,
+   * Handles the leader's rejection of forwarded writes. They are requeued if a retry can succeed,
    * and otherwise fail as if this member had rejected them.
    */
   void rejected(Message.ProposalsRejected message) {
@@ -385,7 +385,7 @@ final class ProposalQueue {
   }
 
   /**
-   * Fails the writes whose deadline has passed, and the held writes that were abandoned.
+   * Fails the writes whose deadline has passed, and the queued writes that were abandoned.
    *
    * @param hasLeader whether a leader is known
    * @param reason returns the error for a write that may have been proposed, given its arrival time
@@ -410,7 +410,7 @@ final class ProposalQueue {
     publishPending();
   }
 
-  /** Fails a held write and returns true if its call has closed. */
+  /** Fails a queued write and returns true if its call has closed. */
   private boolean failIfClosed(Proposal proposal, long nowNs, LongFunction<EtcdError> reason) {
     if (!expire(proposal.waiting(), nowNs, reason)) {
       if (!proposal.waiting().isAbandoned()) {

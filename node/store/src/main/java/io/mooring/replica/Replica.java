@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The second stage of a replica. It connects Raft to the log, the state machine and the other
- * members, and adds the safeguards that need all of them. The owner of the Raft event loop starts
- * and stops Raft itself. Any thread.
+ * members, and adds snapshots, admission control, state comparison and repair. The owner of the
+ * Raft event loop starts and stops Raft itself. Any thread.
  */
 public final class Replica {
 

@@ -67,7 +67,10 @@ final class Follower implements Role {
     return leaderChecksLagLimits;
   }
 
-  /** Stops protecting the leader against other candidates until its next message. */
+  /**
+   * Records that the leader appears to be down, so that this member stops ignoring other members'
+   * vote requests until the leader's next message.
+   */
   void leaderSeemsDown() {
     leaderSeemsDown = true;
   }

@@ -36,7 +36,10 @@ final class Output {
 
   private boolean installHandedOut;
 
-  /** Whether the snapshot is loaded and the log is about to be restarted after it. */
+  /**
+   * Whether appends are paused, because the snapshot is loaded and the log is about to be restarted
+   * after it.
+   */
   private boolean frozen;
 
   private List<ReadState> reads = new ArrayList<>();

@@ -1,8 +1,9 @@
 /**
- * The Raft algorithm as a deterministic state machine. Its inputs are method calls, and its output
- * is one {@link Ready} per turn of the driver. It is called by one thread at a time: the Raft event
- * loop in a member, or a test in a simulation. It has no I/O, clock, threads or randomness of its
- * own, so the same inputs always produce the same outputs.
+ * The Raft algorithm as a deterministic state machine, called the <em>core</em>. Its inputs are
+ * method calls. Its driver works in <em>turns</em>: it passes in the pending inputs, and then
+ * collects the output as one {@link Ready}. The core is called by one thread at a time: the Raft
+ * event loop in a member, or a test in a simulation. It has no I/O, clock, threads or randomness of
+ * its own, so the same inputs always produce the same outputs.
  *
  * <p>Reading order: {@link Configuration} and {@link Quorum} define which members count toward a
  * quorum, {@link RaftLog} holds this member's entries, {@link Message} defines the protocol, {@link
