@@ -120,7 +120,8 @@ public final class AuditFile implements AutoCloseable {
   /** Queues a line, or drops it if the queue is full. */
   void add(JsonObject line) {
     byte[] bytes = encode(line);
-    if (!memory.requestCapacity(1)) { // The last line accepted may be of any length.
+    if (!memory.requestCapacity(
+        1)) { // Only one free byte is required, so the last line accepted may exceed the limit.
       dropped.incrementAndGet();
       return;
     }

@@ -79,7 +79,7 @@ public final class Auditor {
   }
 
   /** Records a command once its outcome is known or the wait for it has failed. */
-  @SuppressWarnings("ReferenceEquality") // Origin.FORWARDED is a sentinel.
+  @SuppressWarnings("ReferenceEquality") // CallOrigin.FORWARDED is a sentinel.
   public void proposed(CallContext context, Command command, Future<Outcome> outcome) {
     CallOrigin origin = context.origin();
     if (origin == CallOrigin.FORWARDED) {

@@ -3,13 +3,13 @@ package io.mooring.diagnostics;
 import io.mooring.raft.WriteTimes;
 
 /**
- * A request that took long, as the log and the console show it.
+ * A slow request, as shown in the server log and the console.
  *
- * @param kind such as {@code PUT} or {@code RANGE}
- * @param subject its keys, escaped and shortened; may be empty
- * @param bytes size of a write, or of the reply to a read
- * @param stages the time of each stage, in words
- * @param ending {@code succeeded}, or why it was rejected or failed
+ * @param kind the request type, such as {@code PUT} or {@code RANGE}
+ * @param subject the request's keys, escaped and truncated; may be empty
+ * @param bytes the size of a write, or of the response to a read
+ * @param stages a description of how long each stage took
+ * @param ending {@code succeeded}, or why the request was rejected or failed
  * @param client the user and address, on one line
  */
 public record SlowRequest(

@@ -203,7 +203,7 @@ public final class ClusterService {
                     context.deadlineNs(),
                     () -> promoteLocally(context, request),
                     (leader, leaderId, timeoutNs) ->
-                        context.isAbandoned() // while waiting for a leader
+                        context.isAbandoned() // Canceled while waiting for a leader.
                             ? Future.failedFuture(EtcdError.REQUEST_CANCELED.exception())
                             : leader.promote(context.loop(), leaderId, caller, request, timeoutNs)))
         .map(response -> proposer.reply(response, 0));

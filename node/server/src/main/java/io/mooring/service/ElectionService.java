@@ -49,8 +49,8 @@ public final class ElectionService {
   /**
    * Creates the service for one event loop.
    *
-   * @param leaderCheckNs how often an Observe stream that requires a Raft leader checks for one; an
-   *     election timeout
+   * @param leaderCheckNs how often an Observe stream that requires a Raft leader checks for one;
+   *     equal to the election timeout
    */
   public ElectionService(
       Consensus consensus,

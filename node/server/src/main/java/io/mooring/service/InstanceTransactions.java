@@ -35,8 +35,9 @@ final class InstanceTransactions {
   }
 
   /**
-   * Returns the claim on the reserve if a transaction moves an instance between its serving and
-   * standby keys, which must work in a full store. Returns {@code NONE} for any other transaction.
+   * Returns how much of the store's space reserve a transaction may use if it moves an instance
+   * between its serving and standby keys, which must succeed even when the store is full. Returns
+   * {@code NONE} for any other transaction.
    */
   static Claim claimOf(TxnRequest txn) {
     if (txn.getSuccessCount() != 2

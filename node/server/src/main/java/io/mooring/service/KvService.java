@@ -90,9 +90,9 @@ public final class KvService {
   }
 
   /**
-   * Runs a transaction that the member itself built; the context carries its claim on the reserve.
-   * {@code max-txn-ops} does not apply, because the originating request has its own limit and may
-   * need several operations per key.
+   * Runs a transaction that the member itself built, with the context's {@link
+   * CallContext#reserveClaim}. {@code max-txn-ops} does not apply, because the originating request
+   * has its own limit and may need several operations per key.
    */
   Future<ReplyBuffer> internalTxn(CallContext context, TxnRequest request) {
     return txn(context, request, Integer.MAX_VALUE);

@@ -46,7 +46,10 @@ public final class Proposer {
    */
   private static final int ETCD_HEADER_BYTES = 14;
 
-  /** The size of a command's purpose, which does not count toward the client's limit. */
+  /**
+   * The encoded size of a command's {@code purpose} field, which does not count toward the client's
+   * limit.
+   */
   private static final int PURPOSE_BYTES = 2;
 
   private final Consensus consensus;
@@ -106,8 +109,8 @@ public final class Proposer {
 
   /**
    * Reauthenticates and retries a command that was rejected, without effect, because users or roles
-   * changed between its authentication and its apply. This cannot help with a JWT, whose auth
-   * revision is fixed in the token.
+   * changed after it was authenticated and before it was applied. This cannot help with a JWT,
+   * whose auth revision is fixed in the token.
    */
   private Future<Outcome> retryIfAuthChanged(
       CallContext context, Command.Builder command, Throwable cause) {
@@ -213,7 +216,8 @@ public final class Proposer {
   }
 
   /**
-   * Other commands return at most one value, and must succeed however much memory reads are using.
+   * Returns whether the command's response may contain many values. Other commands return at most
+   * one value, and must succeed however much memory reads are using.
    */
   private static boolean returnsManyValues(Command command) {
     return command.hasDeleteRange()

@@ -186,8 +186,8 @@ public final class JsonGateway {
 
   /**
    * Returns the value of a metadata key, from either its dedicated header or a {@code
-   * Grpc-BackupMetadata-} header. Browser scripts cannot set headers on a WebSocket, so they send
-   * the token as a subprotocol: {@code Sec-WebSocket-Protocol: Bearer, <token>}.
+   * Grpc-Metadata-} header. Browser scripts cannot set headers on a WebSocket, so they send the
+   * token as a subprotocol: {@code Sec-WebSocket-Protocol: Bearer, <token>}.
    */
   private static @Nullable String metadata(
       HttpServerRequest request, String key, boolean webSocket) {

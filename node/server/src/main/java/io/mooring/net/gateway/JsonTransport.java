@@ -374,7 +374,7 @@ final class JsonTransport implements CallTransport {
   private int httpStatus(WireError reason) {
     if (reason.equals(WatchService.TOO_MANY_WATCHERS)) {
       return JsonErrors.httpStatus(
-          Code.RESOURCE_EXHAUSTED); // Its status code is chosen for gRPC clients.
+          Code.RESOURCE_EXHAUSTED); // This error's own gRPC status code is chosen for gRPC clients.
     }
     Code code = reason.code();
     return rejected && code == Code.RESOURCE_EXHAUSTED ? TOO_LARGE : JsonErrors.httpStatus(code);

@@ -105,7 +105,7 @@ public final class CallDispatcher {
   }
 
   /**
-   * Waits for the finite calls to complete, then ends the endless ones. Finite calls are not
+   * Waits for the finite calls to complete, then ends the long-lived ones. Finite calls are not
    * interrupted, because a client could not tell whether its write was applied. Called on the event
    * loop at shutdown.
    */

@@ -20,8 +20,8 @@ public final class ClientIdentities {
   }
 
   /**
-   * Returns a connection's holder, or {@link ClientIdentity#MEMBER} if it is not a connection to a
-   * client port.
+   * Returns a connection's client identity, or {@link ClientIdentity#MEMBER} if it is not a
+   * connection to a client port.
    */
   public static ClientIdentity of(@Nullable Channel channel) {
     ClientIdentity holder = channel == null ? null : channel.attr(KEY).get();

@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks call deadlines on one client event loop. Most clients allow several seconds for a call
- * that completes within milliseconds. A timer would cost as much as the rest of such a call, so a
- * call gets one only if it is still open at the next check. Confined to that event loop.
+ * that completes within milliseconds. A timer would cost as much as the rest of such a call, so
+ * timers are started in periodic batches, and only for calls that are still open. Confined to that
+ * event loop.
  */
 final class Deadlines {
   static final long CHECK_NS = TimeUnit.MILLISECONDS.toNanos(20);

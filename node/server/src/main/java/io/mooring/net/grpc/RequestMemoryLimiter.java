@@ -43,8 +43,8 @@ public final class RequestMemoryLimiter {
   private static final int TXN_LISTS = 3;
 
   /**
-   * The share available to calls that may wait indefinitely, such as for a lock. The rest is
-   * reserved for finite calls.
+   * The fraction of this memory available to streaming calls and others that may wait indefinitely,
+   * such as for a lock. The rest is reserved for ordinary unary calls.
    */
   private static final double STREAMS_FRACTION = 0.5;
 

@@ -62,8 +62,8 @@ public final class ClientConnections {
   private static final Logger LOG = LoggerFactory.getLogger(ClientConnections.class);
 
   /**
-   * How many of the reserved file descriptors other clients may use when one client has taken all
-   * connections.
+   * How many of the reserved file descriptors other clients may use once a single client has used
+   * up the connection limit.
    */
   private static final int SPARE_CONNECTIONS = Limits.RESERVED_FILES / 2;
 
@@ -85,7 +85,8 @@ public final class ClientConnections {
   private volatile long maxDescriptors = Long.MAX_VALUE;
 
   /**
-   * A placeholder until the member has its memory ledger, which happens before it starts listening.
+   * A placeholder until {@link #setShares} is called, which happens before the member starts
+   * listening.
    */
   private volatile ClientShares shares =
       new ClientShares(new MemoryLedger(Resources.PROCESS.heapBytes()), this::maxConnections);

@@ -114,14 +114,14 @@ public sealed class CallContext {
   }
 
   /**
-   * Returns the claim that this call's writes have on the reserve of a full store. An ordinary
-   * client call has none.
+   * Returns how much of the store's space reserve this call's writes may use when the store is
+   * full. An ordinary client call may use none.
    */
   public NoSpaceBypass.Claim reserveClaim() {
     return NoSpaceBypass.Claim.NONE;
   }
 
-  /** Returns a copy of this context with the given claim on the reserve. */
+  /** Returns a copy of this context with the given {@link #reserveClaim}. */
   public final CallContext withReserveClaim(NoSpaceBypass.Claim claim) {
     CallContext claiming = new WithReserveClaim(this, claim);
     claiming.origin = origin;

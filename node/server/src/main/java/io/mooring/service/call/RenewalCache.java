@@ -21,7 +21,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  */
 public final class RenewalCache {
 
-  /** Keeps the outdated entries, which retain their leases, to about 1/8 of all. */
+  /**
+   * Entries checked per insertion. Keeps outdated entries, which retain their {@link Lease}
+   * objects, to about 1/8 of the cache.
+   */
   private static final int SWEEP_ENTRIES = 8;
 
   private final Map<Lease, Object> entries = new ConcurrentHashMap<>();

@@ -190,7 +190,7 @@ public final class LocalClient {
     }
     return switch (rejected.error().code()) {
       // The session sets no deadline, so DEADLINE_EXCEEDED comes only from the server's own
-      // timeouts. OUT_OF_RANGE means that a compaction overtook the read.
+      // timeouts. OUT_OF_RANGE means that the revision was compacted during the read.
       case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, OUT_OF_RANGE -> true;
       default -> rejected.error() == EtcdError.TOO_MANY_REQUESTS;
     };
@@ -307,8 +307,8 @@ public final class LocalClient {
     }
 
     /**
-     * Makes the listener read again. A call that cannot get a watcher must not lose its place in a
-     * queue.
+     * Ends the watch so that the listener reads its keys again. This replaces events for a call
+     * that cannot get a watcher, which must not lose its place in a lock or election queue.
      */
     private void poll() {
       if (!closed) {
