@@ -23,8 +23,8 @@ final class AttributePublisher {
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
 
   /**
-   * A member that is still catching up rejects the proposal immediately, and needs its CPU to catch
-   * up.
+   * Delay between attempts. A member that is still catching up rejects the proposal immediately,
+   * and needs its CPU to catch up.
    */
   private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
 

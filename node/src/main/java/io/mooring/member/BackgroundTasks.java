@@ -111,8 +111,8 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
   }
 
   /**
-   * A compatibility API also enables the expiry guard, for its grace period after outages. That
-   * doesn't defer the expiry of any other lease.
+   * Enabling a compatibility API also enables the expiry guard, because that API needs a grace
+   * period after outages. This doesn't defer the expiry of any other lease.
    */
   private void enableGuard(CatalogueReader catalogue, List<Dependents.Format> dialects) {
     NodeConfig config = opened.config;

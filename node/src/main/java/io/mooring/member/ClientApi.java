@@ -124,7 +124,7 @@ final class ClientApi {
   private final MemberActivity activity = new MemberActivity(hubs);
   private final long startedNs = System.nanoTime();
 
-  /** Created lazily, when this member's console or another member's first needs them. */
+  /** Created lazily, when this member's console or another member's first needs it. */
   private final AtomicReference<@Nullable SharedClusterState> clusterParts =
       new AtomicReference<>();
 
@@ -336,7 +336,9 @@ final class ClientApi {
         .map(StringValue::of);
   }
 
-  /** Thread-safe. If two event loops race to create the parts, both get the first instance. */
+  /**
+   * Thread-safe. If two event loops race to create the shared state, both get the first instance.
+   */
   private SharedClusterState clusterParts() {
     return Objects.requireNonNull(
         clusterParts.updateAndGet(made -> made == null ? newClusterParts() : made));

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Reports corruption and state hash mismatches to the operator through health warnings and metrics.
  * Also keeps {@link KnownClusterFile#PEERS} up to date.
  *
- * <p>Start it once the member has caught up and has its place in the cluster.
+ * <p>Start it once the member has caught up and joined the cluster.
  */
 final class CorruptionReporter extends Periodic {
 

@@ -45,7 +45,8 @@ final class CrashDetector {
   private final Path file;
 
   /**
-   * Until this run writes the file, it describes an earlier run, and a failed startup must keep it.
+   * Whether this run has written the file. Until it has, the file describes an earlier run, and a
+   * failed startup must not delete it.
    */
   private volatile boolean written;
 

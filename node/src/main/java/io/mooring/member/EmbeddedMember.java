@@ -296,8 +296,8 @@ public final class EmbeddedMember {
   }
 
   /**
-   * The member table may still have the peer port from an earlier run, at which a new member
-   * couldn't reach this one.
+   * Updates the member table, which may still have the peer port from an earlier run. A new member
+   * couldn't reach this one at that port.
    */
   private static void publishPeerUrls(MemberCore core) {
     long memberId = core.opened.info.memberId();

@@ -59,7 +59,10 @@ final class EngineConversion {
 
   /** Receives the chunks of a transfer stream. */
   private interface Receiver {
-    /** {@code share} is the fraction of the stream read so far, including this chunk, at most 1. */
+    /**
+     * Receives a chunk, and the fraction of the stream read so far, including this chunk (at most
+     * 1).
+     */
     void accept(byte[] chunk, double share) throws IOException;
   }
 
@@ -191,7 +194,10 @@ final class EngineConversion {
     return HexFormat.of().formatHex(digest);
   }
 
-  /** A store that was streamed from its file has so far been validated only by its checksums. */
+  /**
+   * Verifies the new store. If the old one was streamed from its file, only its checksums have been
+   * checked so far.
+   */
   private void verify(MvccEngine converted) throws IOException {
     try (StoreVerifier verifier = new StoreVerifier(converted)) {
       while (verifier.step()) {

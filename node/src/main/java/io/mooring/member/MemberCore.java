@@ -135,7 +135,8 @@ public final class MemberCore implements RaftVerticle.Parts {
       }
     }
     if (opened.fatal.hasFailed()) { // possibly during the steps above
-      // Close them on this thread, because the engine and log threads may have failed.
+      // Close the engines and the Raft log on this thread, because their own threads may have
+      // failed.
       closing
           .then("stopping the Raft log and storage engine threads", opened.loops::closeWriters)
           .then("closing the engines", replica.snapshots()::abandon)

@@ -28,7 +28,10 @@ final class MemberFatalHandler implements FatalHandler {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberFatalHandler.class);
 
-  /** A hung disk must not keep a corrupt member serving. */
+  /**
+   * Limits the wait for the marker to be written, so that a hung disk cannot keep a corrupt member
+   * serving.
+   */
   private static final long RECORD_TIMEOUT_SECONDS = 10;
 
   private final Host host;

@@ -155,7 +155,8 @@ final class StartupRepair {
     }
 
     /**
-     * The configured initial members cover for a peer list that an earlier release didn't write.
+     * Also includes the configured initial members, because an earlier release didn't write the
+     * peer list.
      */
     private List<String> knownPeerUrls() {
       KnownCluster recorded = KnownClusterFile.PEERS.read(directory.root());

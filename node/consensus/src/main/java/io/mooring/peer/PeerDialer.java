@@ -186,8 +186,8 @@ final class PeerDialer {
   }
 
   /**
-   * Puts the last working address first, because only that one can show that the member's process
-   * has exited.
+   * Puts the last working address first, because only a refused connection at that address shows
+   * that the member's process has exited.
    */
   private List<SocketAddress> lastAddressFirst(List<SocketAddress> addresses) {
     List<SocketAddress> ordered = new ArrayList<>(addresses);
@@ -253,7 +253,8 @@ final class PeerDialer {
       rejectedAsDuplicate();
     }
     if (!urls.contains(url)) {
-      return; // an announced URL is often a stale setting, which only matters on first startup
+      return; // an announced URL is often a stale setting, since that setting only matters on first
+              // startup
     }
     connectionRefusedCount =
         ConnectFailure.isConnectionRefused(cause) ? connectionRefusedCount + 1 : 0;

@@ -91,7 +91,10 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     return openSinceNs;
   }
 
-  /** Returns the URL at which the member responds if the table lacks it, or null. Thread-safe. */
+  /**
+   * Returns the URL at which the member responds if it is not in the member table, otherwise null.
+   * Thread-safe.
+   */
   @Nullable List<URI> movedTo() {
     return movedTo;
   }

@@ -543,7 +543,7 @@ public final class PeerNetwork {
 
   /**
    * Returns the URLs for gRPC calls to a member, or null if it is not in the member table or has
-   * been {@linkplain #partitionFrom cut off}.
+   * been {@linkplain #partitionFrom partitioned} from this member.
    */
   @Nullable List<URI> callUrls(long memberId) {
     List<URI> listed = addresses.urls().get(memberId);

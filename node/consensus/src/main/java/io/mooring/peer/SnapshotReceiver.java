@@ -135,8 +135,8 @@ final class SnapshotReceiver {
   }
 
   /**
-   * A repair rejects regular Raft snapshots, because their sender has not compared the two members'
-   * histories.
+   * A member in repair mode rejects regular Raft snapshots, because their sender has not compared
+   * the two members' histories.
    */
   private boolean isExpected(Message.InstallSnapshot snapshot) {
     return network.isRepairing()

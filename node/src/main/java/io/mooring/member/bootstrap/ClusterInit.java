@@ -158,7 +158,9 @@ public final class ClusterInit {
             });
   }
 
-  /** A member has a name only once it has served. */
+  /**
+   * Whether all of the cluster's members have started. A member has a name only once it has served.
+   */
   private static boolean serves(ClusterDescription cluster, long clusterId) {
     return cluster.getClusterId() == clusterId
         && cluster.getMembersCount() > 0

@@ -38,8 +38,9 @@ public final class ForcedCluster {
   private ForcedCluster() {}
 
   /**
-   * Handles force-new-cluster at startup. The caller then records that the flag was set. A crash in
-   * between writes the entry again, which is harmless because no member can have joined.
+   * Handles force-new-cluster at startup. The caller then records that the flag was set. After a
+   * crash in between, the next startup writes the forced entry again, which is harmless because no
+   * member can have joined.
    *
    * @param stored what the data directory recorded about the previous startup
    * @return whether the flag took effect
@@ -97,7 +98,8 @@ public final class ForcedCluster {
         .filter(member -> member.getID() != memberId)
         .forEach(member -> formerUrls.addAll(member.getPeerURLsList()));
     directory.record(file, List.copyOf(formerUrls));
-    directory.record(KnownClusterFile.PEERS, List.of()); // a repair must not bring their state back
+    directory.record(
+        KnownClusterFile.PEERS, List.of()); // a repair must not restore the removed members' state
     Member alone = Member.newBuilder().setID(memberId).addAllPeerURLs(peerUrls).build();
     FoundCluster forced = FoundCluster.newBuilder().addMembers(alone).setForce(true).build();
     InitialEntries.forceNewCluster(

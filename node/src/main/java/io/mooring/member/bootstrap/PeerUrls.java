@@ -28,7 +28,10 @@ public final class PeerUrls {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerUrls.class);
 
-  /** As in etcd. A new pod's or container's name takes a few seconds to appear in DNS. */
+  /**
+   * How long to wait for a host name to resolve, as in etcd. A new pod's or container's name takes
+   * a few seconds to appear in DNS.
+   */
   private static final long WAIT_FOR_NAMES_NS = TimeUnit.SECONDS.toNanos(30);
 
   private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);

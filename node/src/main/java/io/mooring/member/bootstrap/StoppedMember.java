@@ -217,7 +217,11 @@ public final class StoppedMember implements AutoCloseable {
   }
 
   private void force(SegmentLog log) throws IOException {
-    if (!log.last().equals(survivor.last)) { // it ran between the read lock and the write lock
+    if (!log.last()
+        .equals(
+            survivor
+                .last)) { // the member ran between releasing the read lock and taking the write
+                          // lock
       throw DataDirectory.error(
           directory.root(), "the member was running a moment ago; retry the command");
     }
@@ -229,7 +233,8 @@ public final class StoppedMember implements AutoCloseable {
     ForcedCluster.force(directory, log, survivor.others, location.peerUrls());
     checkNoFailure();
     directory
-        .clearCorruptionMarker(); // must be last: only now can forgotten votes no longer matter
+        .clearCorruptionMarker(); // must be last: until the new cluster is forced, votes that the
+                                  // member has forgotten still matter
   }
 
   @Override

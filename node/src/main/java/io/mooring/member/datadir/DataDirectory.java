@@ -245,7 +245,10 @@ public final class DataDirectory implements AutoCloseable {
     syncs.replace(file, content);
   }
 
-  /** Returns the engine directories. Call {@code settle} before opening the live engine. */
+  /**
+   * Returns the engine directories. Call {@link EngineGenerations#recover} before opening the live
+   * engine.
+   */
   public EngineGenerations engines() {
     return engines;
   }

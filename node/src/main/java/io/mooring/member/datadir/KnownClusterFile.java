@@ -21,10 +21,10 @@ public enum KnownClusterFile {
   /** The cluster that this member saw while it had no data, and where its members were. */
   MET(DataFile.MET_CLUSTER),
 
-  /** The members that were removed when this one was recovered. */
+  /** The members that were removed from the cluster when this member was recovered. */
   FORMER_PEERS(DataFile.FORMER_PEERS),
 
-  /** The other members, which a repair cannot read from the corrupt store. */
+  /** The other members, recorded here because a repair cannot read them from the corrupt store. */
   PEERS(DataFile.PEERS);
 
   private static final String CLUSTER = "cluster";

@@ -71,7 +71,7 @@ public final class PeerMethods {
           .withGreetingField(
               PasswordsRequest::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build());
 
-  /** The methods that a member with data serves. */
+  /** The methods served by a member that has data. */
   static final List<PeerMethod<?, ?>> ALL =
       List.of(PeerMethod.DESCRIBE, PeerMethod.JOIN, ASK, INQUIRE, COMPARE, REPAIR, PASSWORDS);
 
