@@ -250,7 +250,10 @@ final class Claim {
         });
   }
 
-  /** Handles a join that found the lease missing before any renewal noticed. */
+  /**
+   * Handles a join that failed because the lease no longer exists, which no renewal has detected
+   * yet.
+   */
   private void onLeaseNotFound(Session on) {
     on.markLost();
     if (explicitSession == null) {
@@ -302,8 +305,8 @@ final class Claim {
   }
 
   private void ownKeyChanged(WatchUpdate update) {
-    // An empty listing means that nothing has changed. For the first listing, that means the key is
-    // absent.
+    // A listing contains only the changes since the last update. If the first listing is empty, the
+    // key is absent.
     for (WatchEvent event : update.events()) {
       ownKeyExists = event.keyValue().createRevision() == token;
     }

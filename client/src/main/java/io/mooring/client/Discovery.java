@@ -316,7 +316,7 @@ public final class Discovery implements AutoCloseable {
     private void continueWithout(MooringException error) {
       awaitingOverrides = false;
       if (error.reason() == Reason.PERMISSION_DENIED) {
-        reset(); // we could no longer see a drain being lifted
+        reset(); // drop the overrides, because we would no longer notice if a drain were lifted
       }
       if (!warnedOfOverrides) {
         warnedOfOverrides = true;

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reconciles an instance's two keys, serving and standby, with the desired state of its {@link
- * Registration}. Exactly one of the keys exists while the registration is open. Neither is ours
- * after it is closed, or while a newer process owns the ID.
+ * Registration}. Exactly one of the keys exists while the registration is open. This client owns
+ * neither key after the registration is closed, or while a newer process owns the ID.
  *
  * <p>Each write is conditional on the mod revisions of both keys, and reads the keys if the
  * condition fails. A write is therefore safe to retry after a lost response, and one that arrives
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   state     event                                                    next state
- *   DUE       the registrar has a lease and capacity for a write       WRITING
+ *   DUE       the manager has a lease and capacity for a write         WRITING
  *   WRITING   a change (*)                                             OUTDATED
  *             the keys are as desired                                  SETTLED, or GONE if closed
  *             the condition failed, and the keys are not as desired    DUE
@@ -75,7 +75,8 @@ final class InstancePublisher {
   private record Caller(CompletableFuture<Void> future, @Nullable Status status) {}
 
   /**
-   * One attempt to store {@code asked}. {@code value} is the record after applying the override.
+   * One attempt to store an instance. {@code value} is the instance's record after applying the
+   * override.
    */
   private record PutAttempt(ServiceInstance asked, InstanceRecord value, Session session) {}
 
@@ -97,8 +98,8 @@ final class InstancePublisher {
   private ServiceInstance desired;
 
   /**
-   * Replaces {@link #desired} if that can never be stored: the last stored instance, with any later
-   * status change.
+   * The last stored instance, with any later status change. It replaces {@link #desired} if the
+   * desired instance can never be stored.
    */
   private ServiceInstance fallback;
 
@@ -305,7 +306,7 @@ final class InstancePublisher {
     return Txn.when(all.toArray(Compare[]::new));
   }
 
-  /** Sends a put, or a delete if {@code offer} is null. */
+  /** Sends a put, or a delete if there is no put attempt. */
   private void send(Txn write, @Nullable PutAttempt offer) {
     state = State.WRITING;
     List<Caller> callers = takeWaiting();
@@ -427,8 +428,8 @@ final class InstancePublisher {
         return;
       }
     }
-    // The backoff keeps this write's slot in the registrar, which also throttles the other
-    // publications.
+    // This write keeps its concurrency slot during the backoff, which also throttles the other
+    // publishers.
     state = State.PAUSED;
     steps.retry(this::resume);
   }

@@ -107,7 +107,10 @@ final class RegistrationManager {
     var unused = unwanted.closeAsync();
   }
 
-  /** Runs a change to a publication as a step. The change must complete the future passed to it. */
+  /**
+   * Runs a change to an {@link InstancePublisher} as a step. The change must complete the future
+   * passed to it.
+   */
   CompletableFuture<Void> change(Consumer<CompletableFuture<Void>> change) {
     CompletableFuture<Void> stored = new CompletableFuture<>();
     steps.run(() -> change.accept(stored));
@@ -157,7 +160,7 @@ final class RegistrationManager {
                 new MooringException(reason, "timed out waiting for a member to confirm " + what)));
   }
 
-  /** Queues a publication for a write. */
+  /** Queues a publisher for a write. */
   void schedule(InstancePublisher publication) {
     due.add(publication);
     startDueWrites();
@@ -168,7 +171,7 @@ final class RegistrationManager {
     startDueWrites();
   }
 
-  /** Forgets a publication whose keys are gone. */
+  /** Removes a publisher whose keys are gone. */
   void remove(InstancePublisher publication) {
     due.remove(publication);
     Service service = services.get(publication.name());
@@ -276,7 +279,10 @@ final class RegistrationManager {
     }
   }
 
-  /** Handles a put that found the lease missing before the next renewal could. */
+  /**
+   * Handles a put that failed because the lease no longer exists, which no renewal has detected
+   * yet.
+   */
   void onLeaseNotFound(Session gone) {
     gone.markLost();
     sessionEnded(gone, Session.State.LOST);

@@ -117,7 +117,8 @@ public final class Session implements AutoCloseable {
   }
 
   /**
-   * Marks the session as lost because a call found its lease missing before the next renewal could.
+   * Marks the session as lost because a call found that its lease no longer exists, before a
+   * renewal detected that.
    */
   void markLost() {
     lease.markLost();

@@ -60,7 +60,7 @@ public final class CurrentProcess {
    * Returns whether stdin (0), stdout (1) or stderr (2) is a terminal. The JDK only reports whether
    * stdin and stdout both are.
    */
-  @SuppressWarnings("SystemConsoleNull") // if it is never null, the file type decides
+  @SuppressWarnings("SystemConsoleNull") // on JDKs where it is never null, mayBeDevice decides
   public static boolean isTerminal(int descriptor) {
     try {
       String device = Files.readSymbolicLink(ProcFs.path("self/fd/" + descriptor)).toString();

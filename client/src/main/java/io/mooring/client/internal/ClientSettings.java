@@ -34,7 +34,9 @@ public final class ClientSettings implements Cloneable {
   public long sessionTtlSeconds = 15;
   public NamespaceKeys namespace = NamespaceKeys.DEFAULT;
 
-  /** Null to use the namespace's default. */
+  /**
+   * The prefix of the marker keys for exactly-once writes, or null to use the namespace's default.
+   */
   public @Nullable ByteString slotPrefix;
 
   public int maxPendingCalls = 65_536;
@@ -56,7 +58,10 @@ public final class ClientSettings implements Cloneable {
   public long memberSyncNs = TimeUnit.SECONDS.toNanos(30);
   public long watchProgressNs = TimeUnit.SECONDS.toNanos(5);
 
-  /** How often the client checks whether a burst of exactly-once writes is over. */
+  /**
+   * How often the client checks whether a burst of exactly-once writes is over; see {@link
+   * SlotPool}.
+   */
   public long slotReviewNs = TimeUnit.SECONDS.toNanos(10);
 
   /**

@@ -132,7 +132,10 @@ final class Connection {
     return identified.future().andThen(done -> exchange.cancel());
   }
 
-  /** Returns 0 until {@link #identify} has succeeded, and behind etcd's gRPC proxy. */
+  /**
+   * Returns the cluster ID, or 0 until {@link #identify} has succeeded. It may stay 0 behind etcd's
+   * gRPC proxy.
+   */
   long clusterId() {
     return clusterId;
   }

@@ -42,8 +42,8 @@ final class ConnectionManager {
   private static final int FAILOVERS_TO_GIVE_UP = 15;
 
   /**
-   * More than one, because behind a load balancer another connection may still reach the client's
-   * cluster.
+   * How many connections to a different cluster make an endpoint count as gone. It is more than one
+   * because, behind a load balancer, another connection may still reach the client's cluster.
    */
   private static final int MISMATCHES_TO_GIVE_UP = 5;
 
@@ -101,7 +101,7 @@ final class ConnectionManager {
   private boolean suspected;
   private @Nullable Runnable cancelTimer;
 
-  /** 0 while it is unknown. */
+  /** The ID of the client's cluster, or 0 while it is unknown. */
   private long clusterId;
 
   /**

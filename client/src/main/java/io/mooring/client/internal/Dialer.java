@@ -177,7 +177,7 @@ final class Dialer {
     return Future.succeededFuture(connection);
   }
 
-  /** Applies the timeout for one connection step. {@code timeoutMessage} is the timeout message. */
+  /** Fails a connection step with {@code timeoutMessage} if it takes too long. */
   <T> Future<T> withTimeout(Future<T> step, String timeoutMessage) {
     if (step.isComplete()) {
       return step;

@@ -374,8 +374,8 @@ public final class InstanceRecord {
   }
 
   /**
-   * A cheap test that avoids parsing. If it returns false, no override has changed the stored
-   * value.
+   * Tests for an override cheaply, without parsing. If it returns false, no override has changed
+   * the stored value.
    */
   public static boolean mayBeOverridden(String value) {
     return value.contains(OVERRIDDEN);

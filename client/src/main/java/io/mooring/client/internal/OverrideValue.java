@@ -106,8 +106,8 @@ public record OverrideValue(boolean drain, int weight, String by, String reason,
   }
 
   /**
-   * Returns the fields that an edit keeps. The orphan timestamp is dropped, so an edit restarts an
-   * orphan's expiry.
+   * Returns the fields that an edit keeps. The {@link #orphaned} timestamp is dropped, so editing
+   * an override whose instance is gone restarts its expiry period.
    */
   private static JsonObject keptFields(String value) {
     JsonObject json = isWellFormed(value) ? object(value) : new JsonObject();

@@ -36,8 +36,8 @@ public final class Pager {
   }
 
   /**
-   * If {@code internal} is true, the pager is internal: it is used on the event loop, and its calls
-   * are exempt from the pending call limit.
+   * Creates a pager. An {@code internal} pager is used on the event loop, and its calls are exempt
+   * from the pending call limit.
    */
   Pager(Transport transport, RangeRequest request, boolean internal) {
     this.transport = transport;

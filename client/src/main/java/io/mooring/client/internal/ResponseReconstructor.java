@@ -20,9 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Reconstructs the lost response of a write from the store's history. All comparisons saw the
- * revision before the write. So did every operation, unless an earlier operation in the transaction
- * wrote into its range. Confined to the event loop.
+ * Reconstructs the lost response of a write from the store's history. All of the write's
+ * comparisons were evaluated against the preceding revision. Its operations also saw that revision,
+ * unless an earlier operation in the transaction wrote to their range. Confined to the event loop.
  */
 final class ResponseReconstructor {
 

@@ -32,7 +32,8 @@ public final class SessionLease {
   }
 
   /**
-   * A loss is reported early by the TTL divided by this, to allow for late timers and clock drift.
+   * The session is reported lost early, by the TTL divided by this number, to allow for late timers
+   * and clock drift.
    */
   private static final int MARGIN_DIVISOR = 50;
 

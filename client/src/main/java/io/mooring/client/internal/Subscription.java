@@ -331,13 +331,12 @@ public final class Subscription {
     long bytes = size(events) + (long) EVENT_OVERHEAD_BYTES * (events.size() + 1);
     long own = bufferedBytes.addAndGet(bytes);
     long ofAll = watches.bufferedBytes.addAndGet(bytes);
-    // One update is always allowed, so that the watch of a listener that keeps up is never
-    // canceled.
+    // A watch may always buffer one update, so it is never detached while its listener keeps up.
     ClientSettings limits = transport.settings;
     boolean full =
         own > bytes && (own > limits.watchBufferBytes || ofAll > limits.allWatchBuffersBytes);
     if (full) {
-      lagging = true; // seen no later than by this update's own task
+      lagging = true; // set before this update's task is queued, so that the task is sure to see it
       watches.detach(this);
     }
     transport.stats.watchEvents.add(events.size());

@@ -335,7 +335,7 @@ public final class Transport {
       try {
         settings.executor.execute(callback);
       } catch (RejectedExecutionException full) {
-        pool.execute(callback); // a future that never completes would be worse
+        pool.execute(callback); // fall back, or the caller's future would never complete
       }
     } else if (stopped || !loop.isCurrent()) {
       pool.execute(callback);

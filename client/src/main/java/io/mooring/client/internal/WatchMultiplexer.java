@@ -161,7 +161,8 @@ public final class WatchMultiplexer {
   void onStreamEnded(@Nullable MooringException error) {
     lastError = error;
     reopenLater();
-    transport.history.onInterrupted(); // a proxy keeps the connection open when its members change
+    transport.history
+        .onInterrupted(); // behind a proxy, the store can change while the connection stays open
   }
 
   void reopenLater() {

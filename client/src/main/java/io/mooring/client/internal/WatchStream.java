@@ -159,8 +159,7 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
   private void onCreated(Entry entry, WatchResponse response) {
     if (!direct && response.getWatchId() == entry.id) {
       direct = true;
-      startProgressIfSupported(); // not for the proxy, which would only log a progress request as
-      // an error
+      startProgressIfSupported(); // the proxy would log a progress request as an error
     }
     if (entries.get(entry.watch) != entry) {
       if (!response.getCanceled()) {
@@ -207,10 +206,10 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
   }
 
   /**
-   * Applies a progress response to the watches that it covers. A member drops the requests that it
-   * cannot satisfy, so the nth response belongs to the nth request or a later one. It therefore
-   * covers the watches that existed before the nth request. That count falls further behind with
-   * each dropped request, but a response also covers the watches that were created at an earlier
+   * Applies a progress response to the watches that it covers. A member drops the progress requests
+   * that it cannot satisfy, so the nth response belongs to the nth request or a later one. It
+   * therefore covers the watches that existed before the nth request. Each dropped request makes
+   * this rule more conservative, so a response also covers the watches that were created before its
    * revision.
    */
   private void onProgress(long revision) {
@@ -244,7 +243,7 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
 
           @Override
           public void onEnd(@Nullable Throwable failure, boolean sent) {
-            // Only versions that are new enough require a permission for this call.
+            // Only versions that send progress in order require a permission for this call.
             if (StatusException.is(failure, EtcdError.PERMISSION_DENIED)) {
               scheduleProgress();
             }

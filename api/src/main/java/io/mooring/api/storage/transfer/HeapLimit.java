@@ -3,9 +3,9 @@ package io.mooring.api.storage.transfer;
 import io.mooring.api.storage.EngineException;
 
 /**
- * The limits on how large a heap-resident store can be in a JVM. A store counts as full at less
- * than half of the maximum. It can grow beyond that through deletes, or if it was written with a
- * larger heap or by other members.
+ * Computes the size limits of a heap-resident store from the JVM's heap size. A store counts as
+ * full at less than half of its maximum size. It can exceed the full size through deletes, or if it
+ * was written with a larger heap or by other members.
  *
  * @param heapBytes the JVM's heap size
  */
@@ -25,8 +25,8 @@ public record HeapLimit(long heapBytes) {
   private static final long ROW_BYTES = 144;
 
   /**
-   * The overhead of a table row such as a lease, of which the state machine and the lessor keep a
-   * second copy.
+   * The heap overhead of a table row, such as a lease. It allows for the second copy that the state
+   * machine and the lessor keep.
    */
   private static final long TABLE_ROW_BYTES = 256;
 

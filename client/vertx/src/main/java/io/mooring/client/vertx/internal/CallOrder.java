@@ -98,8 +98,8 @@ final class CallOrder {
     last.put(scope, turn);
     CompletableFuture<?>[] earlier =
         before.stream().map(each -> each.completed).toArray(CompletableFuture<?>[]::new);
-    // After waiting, continue on the loop. Otherwise a long queue of immediate failures would
-    // overflow the stack.
+    // After waiting, continue on the serial executor. Otherwise a long queue of immediate failures
+    // would overflow the stack.
     Executor executor = before.isEmpty() ? Runnable::run : loop;
     return CompletableFuture.allOf(earlier)
         .thenComposeAsync(

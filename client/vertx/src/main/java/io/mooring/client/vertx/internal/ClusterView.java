@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * SerialExecutor}.
  */
 public final class ClusterView {
-  /** How long a response waits for a lagging watch. */
+  /** How long a task waits for the view to reach its revision when the watch is lagging. */
   private static final Duration CATCH_UP = Duration.ofSeconds(10);
 
   /**
@@ -281,8 +281,9 @@ public final class ClusterView {
    * Sends Vert.x the current consumers of an address. Vert.x asks for updates on an address before
    * it calls {@link #lookUp}, but must not receive any until the lookup has completed. An empty
    * update would make it drop the messages that are waiting for the lookup, and any other update
-   * would overwrite the lookup's result, which is newer. Only a listener that wants updates for
-   * every address, even an unused one, receives them without a lookup.
+   * would overwrite the lookup's result, which is newer. The exception is a listener that wants
+   * updates for every address, which receives them without a lookup. We detect such a listener by
+   * asking it about the node's key, which is an unused address.
    */
   private void announce(String address) {
     if (cachedAddresses.contains(address) || listener.wantsUpdatesFor(keys.node(nodeId))) {

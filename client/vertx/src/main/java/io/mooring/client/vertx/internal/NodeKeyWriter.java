@@ -143,7 +143,7 @@ public final class NodeKeyWriter {
             if (commit.changed()) {
               lastChange = commit.revision();
             } else if (commit.revision() < lastChange) {
-              lastChange = 0; // It predates a restore.
+              lastChange = 0; // The recorded revision predates a restore.
             }
             promises.forEach(promise -> promise.succeed(lastChange));
             writeNext();

@@ -31,9 +31,7 @@ public final class SharedDataUpdater {
     }
   }
 
-  /**
-   * Supplies a put when the call's turn comes, and again if the put's lease turns out to be gone.
-   */
+  /** Supplies a put when the queued call starts, and again if the put's lease no longer exists. */
   interface PutSource {
     <R extends @Nullable Object> CompletableFuture<R> use(Function<Put, CompletableFuture<R>> user);
   }
@@ -50,7 +48,9 @@ public final class SharedDataUpdater {
     return order.read(object, key, () -> readNow(key));
   }
 
-  /** Runs a call that covers all keys of a map, when its turn comes. */
+  /**
+   * Runs a call that covers all keys of a map, after the earlier calls on that map have completed.
+   */
   CompletableFuture<Void> onAll(Bytes prefix, Supplier<CompletableFuture<Void>> call) {
     return order.onAll(prefix, check -> call.get());
   }
@@ -62,8 +62,8 @@ public final class SharedDataUpdater {
   }
 
   /**
-   * Applies a rule to the key's current value and a put with compare-and-swap, retrying on
-   * conflict.
+   * Applies a rule with compare-and-swap, retrying on conflict. The rule receives the key's current
+   * value and the supplied put.
    */
   <R extends @Nullable Object> CompletableFuture<R> update(
       Bytes object, Bytes key, PutSource put, BiFunction<Optional<KeyValue>, Put, Change<R>> rule) {
