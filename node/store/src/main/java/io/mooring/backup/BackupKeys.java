@@ -59,8 +59,8 @@ public final class BackupKeys {
   }
 
   /**
-   * One pass over the file. It keeps the lowest wanted keys that fit in memory, and always at least
-   * one.
+   * One pass over the file. It keeps the lowest matching keys that fit in memory, and always at
+   * least one.
    */
   private static final class Pass {
     private static final int ENTRY_OVERHEAD_BYTES = 200;

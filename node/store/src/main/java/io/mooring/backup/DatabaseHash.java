@@ -27,7 +27,7 @@ final class DatabaseHash implements EtcdDatabase.Sink, AutoCloseable {
   /**
    * Prepares a hash.
    *
-   * @param pinned is closed with this object
+   * @param pinned closed together with this object
    * @param clusterVersion such as {@code 3.7.0}
    */
   DatabaseHash(PinnedHistory pinned, String clusterVersion, int memoryBytes, Path directory) {

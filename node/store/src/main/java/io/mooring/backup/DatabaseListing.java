@@ -15,13 +15,13 @@ final class DatabaseListing {
 
   private final EtcdDatabase.Sink sink;
 
-  /** The remaining parts. Each call lists a slice, and returns whether it was the part's last. */
+  /** The remaining steps. Each call lists a slice, and returns whether its step is complete. */
   private final ArrayDeque<BooleanSupplier> parts = new ArrayDeque<>();
 
   /**
    * Creates a pass.
    *
-   * @param versions the parts that produce the entries of the {@code key} bucket
+   * @param versions the steps that produce the entries of the {@code key} bucket
    */
   DatabaseListing(
       View view, SmallBuckets small, EtcdDatabase.Sink sink, List<BooleanSupplier> versions) {

@@ -36,8 +36,8 @@ final class EntryCrc implements AutoCloseable {
   /**
    * Creates the CRC of an empty sequence.
    *
-   * @param memoryBytes for sorting; each version takes 24 bytes
-   * @param directory for a temporary file, if the memory is not enough
+   * @param memoryBytes the memory limit for sorting; each version takes 24 bytes
+   * @param directory where to create a temporary file if the sort exceeds that limit
    */
   EntryCrc(int memoryBytes, Path directory) {
     this.sorter = new RevisionSorter(memoryBytes, directory);

@@ -50,9 +50,9 @@ final class EtcdDatabase implements AutoCloseable {
   /**
    * Creates the database of a view.
    *
-   * @param pinned is closed with this object
-   * @param memoryBytes for sorting
-   * @param directory for what takes more
+   * @param pinned closed together with this object
+   * @param memoryBytes the memory limit for sorting
+   * @param directory where to create a temporary file if the sort exceeds that limit
    */
   EtcdDatabase(PinnedHistory pinned, int memoryBytes, Path directory) {
     this.pinned = pinned;

@@ -47,8 +47,8 @@ public record KvHash(int hash, long compactRevision, long revision) {
     /**
      * Prepares a hash.
      *
-     * @param pinned is closed with this object
-     * @param revision a readable revision, or a negative one, at which nothing exists
+     * @param pinned closed together with this object
+     * @param revision a readable revision, or a negative one, at which no key exists
      */
     Scan(PinnedHistory pinned, long revision, int memoryBytes, Path directory) {
       this.pinned = pinned;

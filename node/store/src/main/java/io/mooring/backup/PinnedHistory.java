@@ -38,7 +38,7 @@ final class PinnedHistory implements AutoCloseable {
    *
    * @param readers notified of corruption
    * @param owner the pin's owner, as shown to operators
-   * @param deadlineNs when the pin breaks; see {@link #extend}
+   * @param deadlineNs when the pin expires and stops protecting the history; see {@link #extend}
    * @param onClose runs when the history is closed
    * @return null if a later compaction has already passed the view's compact revision
    */

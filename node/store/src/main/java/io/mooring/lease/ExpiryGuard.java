@@ -101,7 +101,9 @@ final class ExpiryGuard {
     final int slot;
     final long beganNs;
 
-    /** Whether the lease was regular, and therefore counts toward the loss in its groups. */
+    /**
+     * Whether the lease was regular, and therefore counts as unresponsive in the failure ratios.
+     */
     boolean counted;
 
     /**

@@ -17,8 +17,8 @@ public record ExpiryGuardSettings(
     int percent, int minLeases, LeaseKeys keys, OutageHistory outages) {
 
   /**
-   * The {@code minLeases} that a server uses. In a cluster with fewer leases, only a guarded prefix
-   * can count as a lost group.
+   * The {@code minLeases} that a server uses. In a cluster with fewer leases, only the failure
+   * ratio of a guarded prefix can trigger a deferral, not the ratio of all leases.
    */
   public static final int MIN_LEASES = 1_000;
 }

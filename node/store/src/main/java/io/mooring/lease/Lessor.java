@@ -392,8 +392,9 @@ final class Lessor {
   }
 
   /**
-   * Forgets which leases were renewed regularly, because a clock jump does not mean that clients
-   * have been lost. Only the grace period after a cluster outage continues to apply.
+   * Forgets which leases were renewed regularly, because renewals that seem overdue after a clock
+   * jump do not mean that their clients are unreachable. Only the grace period after a cluster
+   * outage continues to apply.
    */
   void onClockJump() {
     guard.resetStates();
@@ -445,8 +446,8 @@ final class Lessor {
   }
 
   /**
-   * Schedules a lease for whichever comes first: its next checkpoint, the start of running out, or
-   * its deadline.
+   * Schedules a lease for whichever comes first: its next checkpoint, the time when the expiry
+   * guard treats it as running out, or its deadline.
    */
   private void scheduleNextCheck(int slot, long extraNs) {
     queue.dueAt(slot, guard.nextCheckNs(slot));

@@ -19,7 +19,9 @@ import java.util.function.LongPredicate;
  */
 final class LargeDeletes {
 
-  /** The longest common prefix to try for a lease's keys. Each byte costs one lookup. */
+  /**
+   * The maximum length of the common prefix to try for a lease's keys. Each byte costs one lookup.
+   */
   private static final int PREFIX_BYTES = 64;
 
   private LargeDeletes() {}
@@ -77,7 +79,7 @@ final class LargeDeletes {
     int found = 0;
     for (long id : ids) {
       if (found > Machine.MAX_EXPIRED_KEYS) {
-        break; // the command stops here too
+        break; // applying the command also stops at this limit
       }
       List<byte[]> keys =
           exists.test(id)

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param response the response without its header, or {@link Empty} for commands that only members
  *     send. Null if the command was rejected, or if parts of the response remain to be read
  * @param rejection why the command was rejected, or null if it was executed
- * @param deferred the parts of the response that remain to be read, together with the rest of it;
- *     null if the response is complete
+ * @param deferred the incomplete response and the reads that will complete it; null if the response
+ *     is complete
  * @param pin keeps the revisions that {@code deferred} needs readable. The reader closes it. If the
  *     caller is gone and nothing is read, the pin expires at its deadline
  * @param newlyLeased the existing keys that had no lease until this command attached one

@@ -24,8 +24,8 @@ import java.util.function.Supplier;
 public final class LeaseKeysReader implements LeaseKeys {
 
   /**
-   * Classifies a key, by returning the kind of a lease that had only that key. Called on a reader
-   * thread.
+   * Classifies a key, by returning the kind that a lease would have if this were its only key.
+   * Called on a reader thread.
    */
   @FunctionalInterface
   public interface KindOfKey {

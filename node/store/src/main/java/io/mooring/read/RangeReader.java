@@ -50,8 +50,7 @@ import org.jspecify.annotations.Nullable;
 public final class RangeReader {
 
   /**
-   * The maximum number of keys in a range that other work may wait for. Scanning them takes about
-   * 0.2 ms.
+   * The maximum number of keys to scan in a range while other work waits, which takes about 0.2 ms.
    */
   private static final int SHORT_RANGE_KEYS = 1_500;
 

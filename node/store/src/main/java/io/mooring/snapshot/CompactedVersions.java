@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The first phase of a {@link StoreCopy}, which copies the versions below the compact revision.
  *
- * <p>A store that truncates its history keeps these versions by key, as seeds. Any other store
- * leaves them where they were written, so its copy receives them as puts, in revision order. If
- * they were copied as seeds, each would be stored a second time when it is overwritten, and the
- * copy would outgrow the original.
+ * <p>A store that truncates its history keeps these versions by key, so its copy receives them
+ * through {@code WriteBatch.seed}. Any other store leaves them where they were written, so its copy
+ * receives them as puts, in revision order. If such a store's versions were seeded instead, each
+ * would be stored a second time when it is overwritten, and the copy would outgrow the original.
  */
 final class CompactedVersions implements AutoCloseable {
 

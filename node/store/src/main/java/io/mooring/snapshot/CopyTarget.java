@@ -81,8 +81,8 @@ final class CopyTarget {
   }
 
   /**
-   * Syncs a small table by comparing it with the source, because small tables have no history to
-   * replay.
+   * Updates a small table to match the source by comparing all rows, because small tables have no
+   * history to replay.
    */
   private void copyDifferences(Table table, Snapshot source, Snapshot own) {
     try (TableCursor wanted = source.tableScan(table, FIRST, null);

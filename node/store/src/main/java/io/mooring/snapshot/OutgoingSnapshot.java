@@ -39,8 +39,8 @@ final class OutgoingSnapshot implements SnapshotSource {
   static final long PIN_NS = TimeUnit.MINUTES.toNanos(10);
 
   /**
-   * How much unused time later chunks may make up for, because timer resolution is coarser than the
-   * time per chunk.
+   * How much idle time the rate limit credits to later chunks, because timer resolution is coarser
+   * than the time per chunk.
    */
   private static final long BURST_NS = TimeUnit.MILLISECONDS.toNanos(100);
 

@@ -61,7 +61,7 @@ final class StandbyEngine {
 
   /**
    * Records on disk that this engine is now the live one. It must already have been {@linkplain
-   * EngineDirectories#markComplete announced}.
+   * EngineDirectories#markComplete marked complete}.
    *
    * @return the previously live engine, with its directory
    */

@@ -144,8 +144,8 @@ final class StoreCopy implements AutoCloseable {
 
   /**
    * Runs a step that copies changes. An engine keeps a whole revision on the heap until it has
-   * merged it, so for a large revision the source is made to merge before the step, and the copy
-   * after it.
+   * merged it into its files. For a large revision, {@code defragment} therefore forces that merge
+   * in the source before the step, and in the copy after it.
    */
   private boolean readChanges(Predicate<Snapshot> part) {
     if (!atLargeRevision) {
@@ -159,8 +159,8 @@ final class StoreCopy implements AutoCloseable {
   }
 
   /**
-   * Runs a step on a new snapshot. If the pin has broken, the read may have missed anything, so
-   * both its result and its failure are discarded.
+   * Runs a step on a new engine snapshot. If the pin has broken, the read may have missed data, so
+   * its result or exception is replaced with an error that reports the lost history.
    */
   private boolean read(Predicate<Snapshot> part) {
     try (Snapshot source = from.snapshot()) {

@@ -40,8 +40,8 @@ final class CatchUp {
   static final long RETRY_NS = 10_000_000;
 
   /**
-   * Scales a group's pause between slices. If writers add one revision for every 200 that a slice
-   * reads in the same time, the pause lasts as long as the slice took.
+   * Scales a group's pause between slices. The pause lasts as long as the slice took if, during
+   * that time, writers added one revision for every 200 that the slice read.
    */
   private static final int PAUSE_FACTOR = 200;
 

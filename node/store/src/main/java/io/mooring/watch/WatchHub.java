@@ -130,8 +130,8 @@ public final class WatchHub implements EventSink {
     long spread = openedStreams++ * SPREAD_STEP & Long.MAX_VALUE;
     long extraNs = spread % Math.max(1, limits.progressNotifyNs() / 10);
     if (streamCount.incrementAndGet() == 1) {
-      // This order misses no event: batches are queued again after the increment, and the view
-      // includes all earlier ones.
+      // This order misses no event: after the increment, offer() queues batches again, and the view
+      // read here includes all earlier batches.
       skipTo(latestView.get().revision());
     }
     WatchSession session =
@@ -378,7 +378,7 @@ public final class WatchHub implements EventSink {
     for (EventBatch batch : backlog) {
       countDequeued(batch);
     }
-    backlog.clear(); // the latest view covers all of it
+    backlog.clear(); // the latest view includes all of these batches
     backlogPosition = 0;
     skipTo(latestView.get().revision());
     respondToProgressRequests();
@@ -424,7 +424,10 @@ public final class WatchHub implements EventSink {
     return loop;
   }
 
-  /** Visits each client stream that has watchers, with their number. Call it on the hub's loop. */
+  /**
+   * Visits each client stream that has watchers, with its watcher count. Must be called on the
+   * hub's event loop.
+   */
   public void forEachClient(ObjIntConsumer<WatchClient> visitor) {
     for (WatchSession session : sessions) {
       WatchClient client = session.client();

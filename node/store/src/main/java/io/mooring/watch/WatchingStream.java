@@ -10,7 +10,8 @@ import java.util.function.Predicate;
  * Describes a client stream that watches certain keys, for operators.
  *
  * @param watched the ranges of its watchers that overlap those keys
- * @param others the ranges of its watchers that match the caller's additional predicate
+ * @param others the ranges of its watchers that match the additional predicate passed to {@link
+ *     #of}
  */
 public record WatchingStream(
     String address, String user, List<KeyRange> watched, List<KeyRange> others) {

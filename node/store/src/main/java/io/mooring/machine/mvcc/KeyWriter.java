@@ -49,9 +49,9 @@ public final class KeyWriter {
   private int nextSub;
 
   /**
-   * Counts the keys deleted by the last operation, if it wrote a range tombstone. So far those keys
-   * have used only one sub revision, because the real count is needed only if another change
-   * follows.
+   * Counts the keys deleted by the last operation, if it wrote a range tombstone. Each of those
+   * keys needs its own sub revision, but only one has been allocated so far. They are counted only
+   * if another change needs the next sub revision.
    */
   private @Nullable LongSupplier hiddenKeyCount;
 

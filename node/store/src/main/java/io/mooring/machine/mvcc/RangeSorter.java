@@ -27,7 +27,10 @@ final class RangeSorter {
   private final int keep;
   private final Comparator<Item> order;
 
-  /** The worst item is at the head, because it is the next to be evicted. */
+  /**
+   * The items kept so far. The one that sorts last is at the head, because it is the next to be
+   * evicted.
+   */
   private final PriorityQueue<Item> best;
 
   /** Heap used by a collected version, excluding its key and payload. */
@@ -79,7 +82,10 @@ final class RangeSorter {
     return new RangeSorter(query, limit, false, maxBytes, after);
   }
 
-  /** Offers the cursor's version, which is kept only if it is among the best so far. */
+  /**
+   * Offers the cursor's version, which is kept only if it sorts early enough to be within the
+   * limits.
+   */
   void add(VersionCursor at) {
     offered++;
     Item worst = best.size() < keep ? ceiling : best.peek();

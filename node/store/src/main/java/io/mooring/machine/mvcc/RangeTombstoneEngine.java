@@ -173,8 +173,8 @@ public final class RangeTombstoneEngine implements MvccEngine {
   }
 
   /**
-   * Returns false if a lease has been revoked, because a read that skips over its keys takes too
-   * long for an event loop.
+   * Returns false if a range tombstone covers a revoked lease, because a read that skips over its
+   * keys takes too long for an event loop.
    */
   @Override
   public boolean heapResident() {

@@ -79,7 +79,7 @@ public final class TxnExecutor {
    *
    * @param response the response without its outer header; null if the transaction was rejected, or
    *     if parts remain to be read
-   * @param deferred the parts that remain to be read, together with the rest of the response
+   * @param deferred the incomplete response and the reads that will complete it
    * @param rejection null if the transaction was executed
    */
   public record Result(
