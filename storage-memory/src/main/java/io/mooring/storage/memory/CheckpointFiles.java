@@ -25,8 +25,8 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
- * Manages the checkpoint files in a directory. Each file is a transfer stream, named after its
- * applied index in hexadecimal.
+ * Manages the checkpoint files in a directory. Each file is in the {@link TransferWriter} format,
+ * and is named after its applied index in hexadecimal.
  *
  * <pre>
  *   00000000000f4240.snapshot    complete, verified, durable

@@ -121,9 +121,9 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
   }
 
   /**
-   * Whether a transfer is being loaded, which means that no log entry has been applied to this
-   * store yet. A load may span several batches, and may contain a tombstone for a key whose last
-   * version was compacted.
+   * Whether a checkpoint, Raft snapshot or backup is being loaded, which means that no log entry
+   * has been applied to this store yet. A load may span several batches, and may contain a
+   * tombstone for a key whose last version was compacted.
    */
   private boolean isLoading() {
     return base.state().appliedIndex() == 0;

@@ -96,7 +96,10 @@ final class MemoryEngine implements MvccEngine {
         try {
           return load(config, files, file);
         } catch (EngineException e) {
-          if (e.kind() == Kind.FULL) { // the failed load knows only how far it got
+          if (e.kind()
+              == Kind
+                  .FULL) { // the failed load measured only part of the store, so measure the whole
+                           // file
             throw HeapLimit.PROCESS.exceededError(
                 Math.max(HeapLimit.PROCESS.maxBytes(), Checkpoint.measure(file).heapBytes()));
           }
@@ -200,7 +203,7 @@ final class MemoryEngine implements MvccEngine {
    */
   private void limitReplay(Root next) {
     if (next.state().appliedIndex() == 0) {
-      return; // a transfer is being loaded, so there is no log to replay yet
+      return; // the store is still being loaded, so there is no log to replay yet
     }
     long bound = Math.max(config.maxBacklogBytes(), next.state().logicalBytes());
     CheckpointWriter.Durable durable = writer.durable();

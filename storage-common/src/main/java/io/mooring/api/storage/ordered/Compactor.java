@@ -110,8 +110,8 @@ final class Compactor {
   private byte @Nullable [] pruneFrom;
 
   /**
-   * Truncation is late once the history grows past this revision, that is, by half the number of
-   * revisions being dropped.
+   * Truncation counts as late once the history grows past this revision: its end when compaction
+   * began, plus half the number of revisions being dropped.
    */
   private long lateAfterMain;
 

@@ -36,15 +36,15 @@ import org.jspecify.annotations.Nullable;
 final class Merger {
 
   /**
-   * Number of checkpoints per overlay limit's worth of history. With fewer checkpoints, startup
-   * replays more changes that are already merged.
+   * Number of checkpoints recorded while the history grows by the overlay's byte limit. With fewer
+   * checkpoints, startup replays more changes that are already merged.
    */
   private static final int CHECKPOINTS = 64;
 
   /**
-   * How much history startup may have to replay, in halves of the overlay limit. A pass over an
-   * overlay full of random keys spans almost four halves. A smaller value keeps the overlay
-   * emptier, so each change costs more page writes.
+   * Maximum history that startup may have to replay, in units of half the overlay's byte limit: 3
+   * means 1.5 times the limit. A pass over an overlay full of random keys spans almost twice the
+   * limit. A smaller value keeps the overlay emptier, so each change costs more page writes.
    */
   private static final int REPLAY_HALVES = 3;
 
@@ -300,7 +300,9 @@ final class Merger {
     prefetched = sum;
   }
 
-  /** Writes a version that has no history. A transfer supplies these in key order. */
+  /**
+   * Writes a version that has no history. A Raft snapshot or backup supplies these in key order.
+   */
   void seed(StoreTxn txn, Row row) {
     txn.put(Space.LATEST, row.key, codec.encode(row, false, 0));
     row.settled = true;

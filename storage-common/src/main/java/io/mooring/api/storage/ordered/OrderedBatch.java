@@ -84,8 +84,8 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
     advanceRevision(at);
     Row previous = newestChange(key, version == 1);
     boolean alive = previous != null && !previous.tombstone();
-    // A transfer contains the changes at the compact revision but not the versions they replaced,
-    // so the previous version may be missing.
+    // A Raft snapshot or backup contains the changes at the compact revision but not the versions
+    // they replaced, so the previous version may be missing.
     if (previous != null && alive != (version > 1)) {
       throw new IllegalStateException(
           "version " + version + " does not follow the stored version of the key");
@@ -210,7 +210,8 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
             overlay.freeze(),
             tail.window(),
             tables.freeze(),
-            // Keys are not counted while a transfer is loading, so seeds reset the counts.
+            // Keys are not counted while a Raft snapshot or backup is loading, so seeds reset the
+            // counts.
             seeds.isEmpty() ? counts.freeze() : base.counts().cleared(),
             seeds.isEmpty() ? base.checkpoints() : CountCheckpoints.NONE,
             base.epoch());

@@ -40,7 +40,7 @@ final class StoreMeta {
 
   /**
    * Main revision of the last change in the history. It is lower than {@link #revision} only after
-   * a transfer.
+   * a Raft snapshot or backup has been loaded.
    */
   long historyThrough = 1;
 
