@@ -56,7 +56,8 @@ public final class MemoryLedger {
   private static final int TRANSIENT_POOL_DIVISOR = 4;
 
   /**
-   * The largest holder must leave 1/7 of its usage free for other clients; see {@code FairShares}.
+   * Scales long-lived memory usage to include its headroom: the largest client must leave 1/7 of
+   * its usage free for other clients; see {@code FairShares}.
    */
   private static final double WITH_HEADROOM = 8.0 / 7;
 
@@ -66,7 +67,10 @@ public final class MemoryLedger {
    */
   private static final int SINGLE_CLIENT_HEAP_DIVISOR = 4;
 
-  /** Long enough to outlast a write burst, or catching up after a restart. */
+  /**
+   * How long the ledger keeps lending while the member has an apply backlog. Long enough to outlast
+   * a write burst, or catching up after a restart.
+   */
   private static final long BACKLOG_GRACE_NS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long NEVER = Long.MIN_VALUE;

@@ -12,7 +12,10 @@ import java.util.concurrent.TimeoutException;
  */
 public final class BlockingFutures {
 
-  /** Longer than every startup or shutdown step, except for Raft log replay and syncing. */
+  /**
+   * The default timeout, which is longer than any startup or shutdown step except for Raft log
+   * replay and syncing.
+   */
   private static final long LIMIT_SECONDS = 60;
 
   private BlockingFutures() {}

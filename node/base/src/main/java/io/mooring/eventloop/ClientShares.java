@@ -46,8 +46,8 @@ public final class ClientShares {
           MemoryUse.CONNECTIONS, MemoryUse.CALLS, MemoryUse.WATCHERS, MemoryUse.WAITING_QUERIES);
 
   /**
-   * The largest fraction (1/n) of its headroom that a sole address can leave for other reads while
-   * still getting its full share.
+   * A reader leaves this fraction (1/n) of its headroom for other reads. It is the largest fraction
+   * that still lets a lone address get its full share.
    */
   private static final int READS_HEADROOM_DIVISOR = 4;
 

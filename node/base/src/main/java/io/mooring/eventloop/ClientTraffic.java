@@ -21,7 +21,9 @@ public final class ClientTraffic {
 
   static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Per period, about 4 MiB. This is more than the connection limit. */
+  /**
+   * Maximum counters per period, which take about 4 MiB. This is more than the connection limit.
+   */
   static final int MAX_COUNTERS = 32_768;
 
   /** Stands for all clients that first appear after a period has reached its limit. */

@@ -7,33 +7,34 @@ import java.util.function.LongPredicate;
 
 /**
  * Divides one resource among clients using dynamic thresholds, as network switches do with their
- * buffers: a holder may grow while its usage is less than a multiple of the free capacity. A large
- * holder is thus rejected before the resource runs out, small holders still find room, and nothing
- * is ever revoked.
+ * buffers. Each client that holds some of the resource (a <i>holder</i>) may grow while its usage
+ * is less than a multiple of the free capacity. The amount that it must leave free, its usage
+ * divided by that multiple, is its <i>headroom</i>. A large holder is thus rejected before the
+ * resource runs out, small holders still find room, and nothing is ever revoked.
  *
  * <p>A request counts against each of its {@link Scope scopes}. Wider scopes have larger multiples,
  * so a leaking connection is stopped before its address is, leaving room for other connections from
  * that address.
  *
  * <p>A leak must not lock out the other hosts that share its user or namespace. A host with low
- * usage may therefore use part of the headroom of those scopes. The rest is kept for other teams
- * (G9).
- *
- * <p>Thread-safe.
+ * usage may therefore use part of the headroom of those scopes. The rest is kept for other users
+ * and namespaces (G9).
  *
  * <p>Reads may use 15/16 of the {@code replies} account, and a quarter of a reader's headroom lies
  * within that part. Calls may exceed the capacity by 1/32, and renewals by 1/16. For resources that
  * are limited by count, the largest holder's headroom lies above the limit, which allows up to 1/11
  * more connections and streams, and 1/7 more blocking queries.
+ *
+ * <p>Thread-safe.
  */
 final class FairShares {
 
-  /** A host's usage counts as low while this multiple of it is free. */
+  /** A host's usage counts as low while the free capacity exceeds this multiple of it. */
   private static final int SMALL_HOST_MULTIPLE = 16;
 
   /**
    * Even a host that holds nothing must leave this fraction (1/n) of its user's and namespace's
-   * headroom free.
+   * headroom free, for other users and namespaces.
    */
   private static final int OTHER_TEAMS_DIVISOR = 4;
 

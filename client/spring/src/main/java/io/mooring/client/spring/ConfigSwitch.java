@@ -26,8 +26,8 @@ final class ConfigSwitch {
   private static final System.Logger LOG = System.getLogger(ConfigSwitch.class.getName());
 
   /**
-   * Avoids a deadlock: listeners run while the lock is held, and may need a bean that a request
-   * thread has locked.
+   * How long a request thread waits for the lock to roll back. The timeout avoids a deadlock:
+   * listeners run while the lock is held, and may need a bean that the request thread has locked.
    */
   private static final int LOCK_TIMEOUT_S = 10;
 

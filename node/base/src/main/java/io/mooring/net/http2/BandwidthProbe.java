@@ -14,7 +14,10 @@ final class BandwidthProbe {
 
   static final long PAYLOAD = 0x02041010_090e0707L;
 
-  /** A quarter of the client's initial window, which grows once two thirds of it are used. */
+  /**
+   * The data to send before a delayed acknowledgment is due: a quarter of the client's initial
+   * window, which grows once two thirds of it are used.
+   */
   static final int DUE_BYTES = 16 << 10;
 
   private boolean ackPending;

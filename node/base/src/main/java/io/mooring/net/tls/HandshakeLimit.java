@@ -29,7 +29,10 @@ public final class HandshakeLimit {
 
   private static final Logger LOG = LoggerFactory.getLogger(HandshakeLimit.class);
 
-  /** Long enough for a full set of concurrently admitted handshakes to finish. */
+  /**
+   * A handshake counts as stalled after this time, which is long enough for a full set of
+   * concurrently admitted handshakes to finish.
+   */
   private static final long STALLED_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final int limit;

@@ -55,8 +55,8 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
   private static final int MAX_HEADER_BYTES = 4 << 20;
 
   /**
-   * Kept small, because the backend considers data in the relay to be sent, so no memory budget
-   * covers it.
+   * The stream window for the backend's responses. It is kept small, because the backend considers
+   * data in the relay to be sent, so no memory budget covers it.
    */
   private static final int RESPONSE_WINDOW_BYTES = 4 << 10;
 
@@ -94,8 +94,8 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     // The backend has already read the real client's initial settings. Override them.
     toBackend.setting(SETTINGS_HEADER_TABLE_SIZE, 0);
     toBackend.setting(SETTINGS_INITIAL_WINDOW_SIZE, RESPONSE_WINDOW_BYTES);
-    // Its acknowledgment is already written. Defer the flush so that it can share a packet with the
-    // first responses.
+    // The backend has already acknowledged the client's settings. Defer the flush so that the
+    // acknowledgment can share a packet with the first responses.
     added.executor().schedule(added::flush, 0, TimeUnit.NANOSECONDS);
   }
 

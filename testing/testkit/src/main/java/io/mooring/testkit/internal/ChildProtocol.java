@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The protocol between a test and its child JVM, over the child's standard input and output. The
  * JVM itself may also print there, so each message is a line that starts with a marker, followed by
- * URL-encoded {@link WordCodec}.
+ * the URL-encoded strings that {@link WordCodec} produces.
  *
  * <p>A call consists of a {@code ClusterControl} method name and its arguments. The response is
  * {@link #RETURNED} and the result, or {@link #REJECTED} or {@link #FAILED} and an error message.
