@@ -234,12 +234,12 @@ public final class RegistryAccess {
   }
 
   /**
-   * Returns the time since clients were expected back from all recent outages of at least {@code
-   * minLengthNs}. An outage is a period in which an unresponsive member or a missing leader left
-   * clients without responses.
+   * Returns the time since clients were expected to have reconnected after all recent outages of at
+   * least {@code minLengthNs}. An outage is a period in which an unresponsive member or a missing
+   * leader left clients without responses.
    *
-   * @return 0 while some clients may still be away; {@link Long#MAX_VALUE} if there was no such
-   *     outage
+   * @return 0 while some clients may not have reconnected yet; {@link Long#MAX_VALUE} if there was
+   *     no such outage
    */
   public long sinceOutageNs(long minLengthNs) {
     return member.outages.sinceReturnNs(minLengthNs);

@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicReference;
 final class DeltaCoverage {
 
   /**
-   * Together with the backoff that it causes, an outage longer than this can make a client miss a
+   * An outage longer than this, plus the client backoff that it causes, can make a client miss a
    * whole delta window.
    */
   static final long LONG_OUTAGE_NS = TimeUnit.MINUTES.toNanos(1);
@@ -85,8 +85,8 @@ final class DeltaCoverage {
   /**
    * Returns what the delta should tell a client at this address to do.
    *
-   * @param sinceOutageNs the time since the clients of all {@link #LONG_OUTAGE_NS long} outages
-   *     were expected back
+   * @param sinceOutageNs the time since clients were expected to have reconnected after all {@link
+   *     #LONG_OUTAGE_NS long} outages
    */
   Advice adviceFor(String address, ChangeHistory history, long sinceOutageNs, long nowMs) {
     Clients clients = byAddress.get(address);

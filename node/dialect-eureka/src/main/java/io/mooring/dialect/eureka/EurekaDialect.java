@@ -57,8 +57,8 @@ public final class EurekaDialect implements Dialect {
       }
       if (loop.isFirst() && !peers.isEmpty()) {
         peers.forEach(address -> replicate(registry, loop, namespace, address));
-        // The copier gets its own HTTP clients, so that replication batches never wait for a
-        // connection during a copy.
+        // The syncer gets its own HTTP clients, so that replication batches never wait for a
+        // connection during a sync.
         List<PeerClient> servers =
             peers.stream().map(address -> new PeerClient(loop, address)).toList();
         new PeerSyncer(registry, loop, servers, instances, rejections, firstCopy).open();

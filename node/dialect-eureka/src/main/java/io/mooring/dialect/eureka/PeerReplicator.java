@@ -77,8 +77,8 @@ final class PeerReplicator implements LeaderTask.Duty {
   private CatalogueView view = CatalogueView.NOT_LOADED;
 
   /**
-   * Creates a peer in standby. The owner must call {@link #catalogueChanged} when the cursor has
-   * new changes.
+   * Creates a replicator in standby. The owner must call {@link #catalogueChanged} when the cursor
+   * has new changes.
    */
   PeerReplicator(Namespace namespace, CatalogueCursor cursor, Server server, LongSupplier unixMs) {
     this.namespace = namespace;

@@ -70,7 +70,8 @@ final class AddressSockets {
    * Creates the set, which is empty until {@link #start}.
    *
    * @param wildcard a bound NIO channel
-   * @param bootstraps each with the options and handler for one socket, but no channel type
+   * @param bootstraps supplies a bootstrap for each socket, with its options and handler but no
+   *     channel type
    */
   AddressSockets(Channel wildcard, Supplier<Bootstrap> bootstraps, Addresses addresses) {
     this.wildcard = wildcard;
@@ -79,8 +80,8 @@ final class AddressSockets {
   }
 
   /**
-   * Lists the host's addresses. Interfaces with few come first, so that one with an address for
-   * every Kubernetes service cannot crowd out the others.
+   * Lists the host's addresses. Interfaces with the fewest addresses come first, so that an
+   * interface with an address for every Kubernetes service cannot crowd out the others.
    */
   static List<InetAddress> ofHost() throws SocketException {
     return NetworkInterface.networkInterfaces()

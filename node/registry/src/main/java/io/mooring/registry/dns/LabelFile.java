@@ -48,7 +48,7 @@ public final class LabelFile implements AutoCloseable {
     void replace(Path file, byte[] content) throws IOException;
   }
 
-  /** See {@link LabelOwners}. */
+  /** A service's claim on a label; see {@link LabelOwners}. */
   record Claim(UUID owner, boolean firm) {}
 
   private final Map<String, Claim> claims = new ConcurrentHashMap<>();

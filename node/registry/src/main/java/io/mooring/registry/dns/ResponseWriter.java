@@ -69,7 +69,10 @@ final class ResponseWriter {
     }
   }
 
-  /** Returns how many of a name's records a response needs in order not to count as truncated. */
+  /**
+   * Returns how many of a name's records a response must contain to be complete rather than
+   * truncated.
+   */
   int completeAnswerCount(int records) {
     return Math.min(records, maxAnswers);
   }

@@ -271,7 +271,10 @@ public final class AgentWrites {
     return ConsulDetails.of(own).withLabels(Map.of(sent.id(), sent.label())).writeTo(own);
   }
 
-  /** An instance that is registering a check, and may take it over from a previous run. */
+  /**
+   * An instance that is registering a check, and may take that check over from a previous run of
+   * the same application.
+   */
   private record Successor(InstanceName name, Endpoint endpoint) {
 
     /**
@@ -372,8 +375,8 @@ public final class AgentWrites {
   }
 
   /**
-   * Records the heartbeat's output, and stores it if that is due. A failure to store it is ignored,
-   * because the heartbeat has already taken effect.
+   * Records the heartbeat's output, and writes it to the store when that is due. A failed write is
+   * ignored, because the heartbeat has already taken effect.
    */
   private Future<?> recordOutput(
       ConsulRequest call, InstanceName name, String checkId, String note) {

@@ -19,9 +19,9 @@ import io.vertx.core.json.JsonObject;
 public final class ClusterRoutes {
 
   /**
-   * The Consul version to report: the oldest with which Nomad will place a job that has a service.
-   * With a later version, Nomad would expect more service mesh features. No other application in
-   * the migration guide reads it.
+   * The Consul version to report. It is the oldest version that Nomad accepts for a job that has a
+   * service; with a later one, Nomad would expect more service mesh features. No other application
+   * in the migration guide reads it.
    */
   private static final String VERSION = "1.8.0";
 

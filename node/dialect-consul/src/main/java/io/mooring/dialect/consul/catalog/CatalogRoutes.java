@@ -456,8 +456,8 @@ public final class CatalogRoutes {
         .compose(
             reading -> {
 
-              // A node with no services and no record is visible only to its own callers, so they
-              // cannot share a result with other callers.
+              // A node with no services and no record is visible only to callers on that node, so
+              // they cannot share a result with other callers.
               String user = reading.permissions() + (call.targetsCallerNode() ? " at home" : "");
               BlockingQueries.Source source = sources.of(feed, () -> reread(call).compose(query));
               return query
@@ -502,7 +502,7 @@ public final class CatalogRoutes {
   }
 
   /**
-   * Restricts a shape to what the request's parameters select. Invalid parameters are rejected
+   * Restricts a renderer to what the request's parameters select. Invalid parameters are rejected
    * immediately.
    */
   private static EntryRenderer applySelection(ConsulRequest call, EntryRenderer shape) {
