@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes the engine release the disk space of compacted history while disk space is low. On its own,
- * a busy engine rewrites its files only after many more writes, and such a disk has no room for
- * those. Runs on the background event loop of every member that has space-based compaction enabled.
+ * a busy engine rewrites its files only after many more writes, for which a nearly full disk has no
+ * room. Runs on the background event loop of every member that has space-based compaction enabled.
  */
 public final class DiskSpaceReclaimer extends Periodic {
 

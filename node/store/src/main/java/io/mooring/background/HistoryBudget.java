@@ -53,8 +53,8 @@ public final class HistoryBudget {
   private static final long BURST_BYTES = 64 << 20;
 
   /**
-   * The history is measured only once the store reaches the limit divided by this. That is early
-   * enough, because the margin never starts below half of the limit.
+   * The history is measured only once the store size reaches the limit divided by this. That is
+   * early enough, because the margin always lies in the upper half of the limit.
    */
   private static final int MEASURE_THRESHOLD_DIVISOR = 3;
 

@@ -121,7 +121,7 @@ public final class HistorySizes {
     }
     long partBytes = slice.state.logicalBytes() / PARTS;
     for (Total total : slice.totals) {
-      // Keep the latest total only if it exceeds the previous one by more than partBytes.
+      // Keep the latest total only if it exceeds the previous one by more than the spacing.
       Map.Entry<Long, Long> newest = totals.lastEntry();
       Map.Entry<Long, Long> before = newest == null ? null : totals.lowerEntry(newest.getKey());
       if (newest != null && before != null && newest.getValue() - before.getValue() <= partBytes) {

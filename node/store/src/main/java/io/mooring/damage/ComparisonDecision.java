@@ -13,11 +13,11 @@ import java.util.stream.Collectors;
  * Decides what a member concludes from the state hashes at one checkpoint. All methods are pure
  * functions, and the leader counts the same as any other voter.
  *
- * <p>A hash counts against another only if its member has verified its store and computed the state
- * itself, because a member that received a Raft snapshot merely echoes the sender. An unresponsive
- * voter has no vote, but it may still return and complete a majority, so it never causes an alarm.
- * A voter that needs a new store cannot complete a majority, because it would echo the sender of
- * that store.
+ * <p>A hash counts as evidence against a different one only if its member has verified its store
+ * and computed the state itself, because a member that received a Raft snapshot merely echoes the
+ * sender. An unresponsive voter has no vote, but it may still return and complete a majority, so it
+ * never causes an alarm. A voter that needs a new store cannot complete a majority, because it
+ * would echo the sender of that store.
  */
 public final class ComparisonDecision {
 

@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compares this member's state hash with those of the other members, outside the Raft log, and acts
- * on the {@link ComparisonDecision}. Each member runs its own comparisons, and can only ever stop
- * itself.
+ * on the {@link ComparisonDecision}. Each member runs its own comparisons, and the only member that
+ * it can stop as a result is itself.
  *
  * <p>Each round compares the checkpoint that was the latest a second ago, which the others have
  * reached by now. Once two states differ, they differ at every later checkpoint, so skipping

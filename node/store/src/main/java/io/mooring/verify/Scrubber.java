@@ -54,8 +54,8 @@ public final class Scrubber {
   private final FatalHandler fatal;
 
   /**
-   * The callers that wait for the current pass. Those that arrived after it started are in {@link
-   * #waiting}.
+   * The callers that are waiting for the current pass. Those that arrived after it started are in
+   * {@link #waiting}.
    */
   private final List<Promise<Void>> currentCallers = new ArrayList<>();
 

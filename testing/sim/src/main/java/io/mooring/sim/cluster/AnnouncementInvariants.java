@@ -34,7 +34,7 @@ final class AnnouncementInvariants {
 
     /**
      * The members that don't accept announcements, each mapped to whether the leader has processed
-     * that message yet.
+     * the message in which that member said so.
      */
     final Map<Long, Boolean> declined = new TreeMap<>();
   }

@@ -45,7 +45,10 @@ final class RaftInvariants {
   /** When each round of heartbeats began. */
   private final Map<Round, Long> roundNs = new HashMap<>();
 
-  /** When the latest round that a member has responded to began, by term and member. */
+  /**
+   * The start time of the latest heartbeat round that a member has responded to, by term and
+   * member.
+   */
   private final Map<EntryId, Long> respondedNs = new HashMap<>();
 
   /** When each ReadIndex request arrived at the leader. */

@@ -167,7 +167,7 @@ final class SimulatedTransfer {
 
   /**
    * Handles a broken connection by reconnecting after a delay. The receiver notices only every
-   * second break.
+   * other broken connection.
    */
   void onConnectionBroken() {
     SnapshotSource.Outgoing state = opened;

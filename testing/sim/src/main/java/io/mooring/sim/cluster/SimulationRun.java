@@ -260,8 +260,8 @@ final class SimulationRun {
   }
 
   /**
-   * Compares with the latest log, which may still grow because a write that timed out can commit at
-   * any time.
+   * Whether every watcher has received all changes committed so far. The log may still grow,
+   * because a write that timed out can commit at any time.
    */
   private boolean watchersCaughtUp() {
     List<Change> committed = world.reference.changes();
