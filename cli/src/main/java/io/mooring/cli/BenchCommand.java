@@ -37,7 +37,8 @@ final class BenchCommand implements Command {
   private CommandSpec spec = CommandSpec.create();
 
   /**
-   * Ignores ETCDCTL_ENDPOINTS, so that the environment cannot point a benchmark at a live cluster.
+   * Only the credential options, without ETCDCTL_ENDPOINTS, so that the environment cannot point a
+   * benchmark at a live cluster.
    */
   @Mixin private final CredentialOptions login = new CredentialOptions();
 

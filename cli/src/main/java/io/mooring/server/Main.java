@@ -44,7 +44,9 @@ public final class Main {
   public static void main(String[] args) {
     boolean member = GlobalOptions.startsMember(List.of(args));
     if (member) {
-      Signals.exitWithStatusZero(); // first, because an earlier SIGTERM exits with 143
+      Signals
+          .exitWithStatusZero(); // must come first, because a SIGTERM before this call exits with
+                                 // 143
     }
     StartupClock.begin();
     JdkSettings.apply();

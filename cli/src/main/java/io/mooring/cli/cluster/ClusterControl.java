@@ -223,7 +223,10 @@ final class ClusterControl {
     }
   }
 
-  /** With authentication enabled, only the readiness check is available without credentials. */
+  /**
+   * Whether a member is ready. With authentication enabled, the status call needs credentials, so
+   * this falls back to {@code /readyz}.
+   */
   private static boolean isReady(RemoteCluster remote, LocalMember member, Reply reply) {
     if (!reply.needsCredentials()) {
       MemberStatus status = reply.status();

@@ -37,7 +37,7 @@ final class DemoWorkload implements AutoCloseable {
 
   private long ticks;
 
-  /** Creates the shop for a comma-separated list of client URLs. */
+  /** Creates the workload for a comma-separated list of client URLs. */
   DemoWorkload(String endpoints) {
     ClientBuilder builder =
         MooringClient.builder().endpoints(endpoints).timeout(Duration.ofSeconds(30));

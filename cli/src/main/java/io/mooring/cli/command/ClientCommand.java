@@ -36,7 +36,7 @@ public abstract class ClientCommand implements Command {
       description = "Timeout for each request, such as 500ms or 1m (default: 10s)")
   private @Nullable String timeout;
 
-  /** etcdctl scripts pass this to every command. */
+  /** Accepted by every command, because etcdctl scripts pass it to all of them. */
   @Option(names = "--dial-timeout", hidden = true)
   private @Nullable String dialTimeout;
 

@@ -79,7 +79,9 @@ public final class MemberHttp {
 
   /** Prefers Basic authentication, because a member issues tokens only while it has a leader. */
   private static String authorization(RemoteCluster cluster, AuthenticateRequest login) {
-    if (login.getName().contains(":")) { // which Basic authentication cannot express
+    if (login
+        .getName()
+        .contains(":")) { // Basic authentication cannot express a user name that contains a colon.
       return cluster.call(Rpc.AUTHENTICATE, login).getToken();
     }
     String credentials = login.getName() + ":" + login.getPassword();

@@ -17,7 +17,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code mooring du}. */
+/** The {@code mooring du} command. */
 @CommandLine.Command(
     name = "du",
     description = {

@@ -22,7 +22,9 @@ final class LockSupervisor {
 
   private static final int GRACE_PERIODS_PER_TTL = 10;
 
-  /** Only a direct child's exit is reported, so its descendants must be polled. */
+  /**
+   * The interval at which descendants are polled, because only a direct child's exit is reported.
+   */
   private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final boolean onTerminal;
@@ -31,7 +33,10 @@ final class LockSupervisor {
   private boolean signaled;
   private boolean terminating;
 
-  /** On a terminal, Ctrl-C reaches the process directly, so SIGINT is not sent a second time. */
+  /**
+   * Creates a supervisor. On a terminal, Ctrl-C reaches the process directly, so SIGINT is not
+   * forwarded.
+   */
   LockSupervisor(boolean onTerminal) {
     this.onTerminal = onTerminal;
   }

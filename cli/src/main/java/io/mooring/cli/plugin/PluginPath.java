@@ -86,7 +86,10 @@ final class PluginPath {
     return FileOps.list(directory).stream().filter(PluginPath::isJar).sorted().toList();
   }
 
-  /** Excludes hidden files, which editors, macOS and incomplete copies leave behind. */
+  /**
+   * Whether a file is a jar. Excludes hidden files, which editors, macOS and incomplete copies
+   * leave behind.
+   */
   private static boolean isJar(Path file) {
     String name = file.getFileName().toString().toLowerCase(Locale.ROOT);
     return name.endsWith(".jar") && !name.startsWith(".");

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Loads the engines from the jars that {@link PluginPath} finds.
  *
  * <p>The jars share one class loader, so an engine's libraries can be installed alongside it. That
- * loader is a child of the application class loader, so the class path still matches the class
- * archive.
+ * loader is a child of the application class loader, so the class path still matches the JVM's
+ * class data sharing (CDS) archive.
  *
  * <p>An unusable jar fails the command even if a different engine is selected. The operator then
  * finds out immediately, rather than at the restart that needs the jar.

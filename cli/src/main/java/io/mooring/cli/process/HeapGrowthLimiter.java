@@ -50,13 +50,14 @@ final class HeapGrowthLimiter {
   }
 
   /**
-   * The minimum growth that justifies a collection. It must also be at least half of the live data.
+   * The minimum growth that justifies a collection. The growth must also be at least half of the
+   * live data.
    */
   private static final long GROWTH_BYTES = 64 << 20;
 
   /**
-   * Close to the default election timeout. After such a pause, the next collection is delayed
-   * according to {@link Budget#USUAL}, so long pauses are rare with any budget.
+   * A GC pause this long is close to the default election timeout. After one, the next collection
+   * is delayed according to {@link Budget#USUAL}, so long pauses are rare with any budget.
    */
   private static final long LONG_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(750);
 

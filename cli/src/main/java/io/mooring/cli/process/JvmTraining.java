@@ -80,8 +80,8 @@ public final class JvmTraining {
               Runtime.getRuntime().halt(1);
             });
     Engines engines = Engines.find();
-    // This must come first, or Log4j would configure itself to log nothing. The member then stays
-    // idle.
+    // Start a member process first, or Log4j would configure itself to log nothing. That member
+    // then stays idle.
     NodeConfig first = config(engines, "--data-dir=" + directory.resolve("process"));
     MemberProcess.run(first, List.of(), terminal);
     Vertx vertx = Vertx.vertx(VertxLoop.options());

@@ -17,9 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a trained JVM compile the request path before the first client connects. Training tells the
- * JVM which methods will be hot, but it compiles them only once they are called. The warm-up
- * therefore sends requests to a temporary in-process member, which it then discards.
+ * Makes the JVM compile the request path before the first client connects. The profiles from {@link
+ * JvmTraining} tell the JVM which methods will be hot, but it compiles them only once they are
+ * called. The warm-up therefore sends requests to a temporary in-process member, which it then
+ * discards.
  *
  * <p>That member has its own directory, ports and metrics, and log lines from its {@linkplain
  * #THREAD_PREFIX threads} are suppressed.

@@ -36,7 +36,9 @@ import org.jspecify.annotations.Nullable;
 record KvOverrideClient(RemoteCluster cluster, InstanceName name, String user, Instant now)
     implements OverrideClient {
 
-  /** The limit on compare-and-swap attempts. One fails only if another writer has succeeded. */
+  /**
+   * The limit on compare-and-swap attempts. An attempt fails only if another writer has succeeded.
+   */
   private static final int MAX_ATTEMPTS = 20;
 
   @Override

@@ -33,7 +33,8 @@ final class SnapshotStatusCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    // Scripts parse etcdutl's unlabeled line.
+    // Default to etcdutl's unlabeled line unless the output is a terminal, because scripts parse
+    // it.
     String format =
         Objects.requireNonNullElse(
             requestedFormat, invocation.host().isStdoutTerminal() ? "table" : "simple");
