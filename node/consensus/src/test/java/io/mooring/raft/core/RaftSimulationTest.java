@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Clusters of cores under all kinds of faults, which then end. Each seed is another schedule;
- * {@code -InstanceDraft.seed=n -InstanceDraft.seeds=m} runs others.
+ * {@code -Draft.seed=n -Draft.seeds=m} runs others.
  */
 class RaftSimulationTest {
 
